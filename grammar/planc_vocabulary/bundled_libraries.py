@@ -14,6 +14,18 @@ FOLDER = "@planc/"
 _SUFFIX = ".plan"
 _ALIASES = {"mysql": "mariadb"}
 """Further names of a library that serves several products."""
+STAND_INS = frozenset({"planc_libraries.fake_redis:main"})
+"""The `python` forms that only replace a service's program on `sim`, and do not identify it."""
+STALE_REPLICAS = frozenset(
+    {
+        "planc_libraries.mariadb_status:status",
+        "planc_libraries.postgres_status:status",
+        "planc_libraries.redis_status:sentinel",
+        "planc_libraries.redis_status:server",
+        "planc_libraries.redis_status:shard",
+    }
+)
+"""The `status` probes of the services whose replicas serve stale reads instead of redirecting."""
 
 
 def directory() -> str:

@@ -16,9 +16,10 @@ from collections.abc import Iterator, Mapping
 from importlib.metadata import entry_points
 from typing import Any
 
+from planc_runtime.backends.catalog import BUILT_IN, GROUP
 from planc_runtime.backends.docker import capabilities, engine_probe
 from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
-from planc_runtime.engine.startup.backend_registry import BUILT_IN, GROUP, find_backend
+from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.detection.network_setup_hints import remedies

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary
@@ -13,7 +14,7 @@ from planc_vocabulary.simulator_versions import version_for
 
 def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int | None:
     """Return the simulator version for a scenario, or None on other backends."""
-    if options.backend != "sim":
+    if not traits_of(options.backend).simulated:
         return None
     plan = declaration.plan
     seed = plan.seed if declaration.seed is None else declaration.seed

@@ -117,7 +117,21 @@ class World(Protocol):
         """
 
 
+@dataclass(frozen=True, slots=True)
+class Traits:
+    """The properties by which the engine adapts to a backend, which declares them as `traits`."""
+
+    simulated: bool = False
+    """Nodes run their `python` form in the simulator, in virtual time, and no program can run."""
+    local_programs: bool = False
+    """The commands of nodes run on this host, so the engine applies a service's `user`."""
+    compose: bool = True
+    """False if the backend can never run a Compose stack, which is then not even read."""
+
+
 class Backend(Protocol):
+    """A backend. Its class may declare `traits`, which a subclass does not inherit."""
+
     name: str
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:

@@ -9,13 +9,14 @@ from typing import TypeVar
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.backends.docker import config
 from planc_runtime.backends.docker.cluster_environment import DockerWorld
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.backend import Settings, Traits, World
 
 T = TypeVar("T")
 
 
 class DockerBackend:
     name = "docker"
+    traits = Traits(local_programs=True)
 
     def __init__(self, chosen: config.DockerConfig | None = None) -> None:
         self._options = chosen

@@ -9,13 +9,14 @@ from typing import TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.backends.local.cluster_environment import LocalWorld
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.backend import Settings, Traits, World
 
 T = TypeVar("T")
 
 
 class LocalBackend:
     name = "local"
+    traits = Traits(local_programs=True, compose=False)
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""

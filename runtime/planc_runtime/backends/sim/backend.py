@@ -20,7 +20,7 @@ from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
 from planc_runtime.errors import NotSupported, OverBudget, RunawayInterrupt
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.backend import Settings, Traits, World
 
 T = TypeVar("T")
 
@@ -30,6 +30,7 @@ _ATTEMPTS = 3
 
 class SimBackend:
     name = "sim"
+    traits = Traits(simulated=True, compose=False)
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in virtual time.

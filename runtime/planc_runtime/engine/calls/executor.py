@@ -11,6 +11,7 @@ from dataclasses import replace
 from socket import gaierror
 from typing import Any, TypeVar, cast
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
@@ -265,8 +266,12 @@ class CallExecutor:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
-        if self._topology.world.name == "sim":
-            raise NotSupported("sim", "run programs", help="exec needs real processes: --on local")
+        if traits_of(self._topology.world.name).simulated:
+            raise NotSupported(
+                self._topology.world.name,
+                "run programs",
+                help="exec needs real processes: --on local",
+            )
         scope = self._context.scope()
         if on is None:
             argv = render_argv(text, scope)

@@ -55,6 +55,7 @@ from planc_runtime.plan.requests import (
 )
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_vocabulary.bundled_libraries import STALE_REPLICAS, STAND_INS
 from planc_vocabulary.port_selection import having_port, port_number
 
 
@@ -287,8 +288,7 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
 
 def _program(service: Service) -> object:
     """Return the identity of a service's program: its command up to the first option."""
-    # The Python form of a bundled service is only a stand-in for its program.
-    if service.python is not None and not service.python.startswith("planc_libraries."):
+    if service.python is not None and service.python not in STAND_INS:
         return service.folder, service.python
     command = service.command.pieces[0] if isinstance(service.command, Text) else service.command
     first = command.split() if isinstance(command, str) else []
@@ -301,8 +301,8 @@ def _needs_primary(client: Client, node: ClusterNode) -> bool:
     They serve stale reads, whereas the followers of other services may forward or redirect them.
     """
     probe = node.service.status and node.service.status.request
-    is_bundled = isinstance(probe, Python) and probe.reference.startswith("planc_libraries.")
-    return is_bundled and client.route == "leader" and client.over in ("redis", "sql")
+    is_stale = isinstance(probe, Python) and probe.reference in STALE_REPLICAS
+    return is_stale and client.route == "leader" and client.over in ("redis", "sql")
 
 
 def _is_replica(node: ClusterNode) -> bool:

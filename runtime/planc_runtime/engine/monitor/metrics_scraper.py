@@ -14,6 +14,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import takewhile
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.checkers.measures import ScrapedMetric
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.monitor.prometheus_parser import (
@@ -107,7 +108,7 @@ class MetricsScraper:
         required = REQUIRED_BY in requirements_of(self._config.declaration.body).words
         options = self._config.options
         # Nobody reads the pages of such a run. On `sim`, the requests are part of a seed's run.
-        if options.verdict_only and options.backend != "sim" and not required:
+        if options.verdict_only and not traits_of(options.backend).simulated and not required:
             return
         for node in nodes:
             if node not in self._tasks and (required or node.service.metrics is not None):

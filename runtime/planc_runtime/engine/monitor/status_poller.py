@@ -11,6 +11,7 @@ import contextlib
 from collections.abc import Sequence
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -21,7 +22,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.scope import Missing
 
-PERIOD = {"sim": 0.05}
+SIMULATED_PERIOD = 0.05
 """Seconds between two polls of a node, in virtual time on `sim` and in real time elsewhere."""
 REAL_PERIOD = 0.1
 FIRST_STATUS_TIMEOUT = 5.0
@@ -44,7 +45,7 @@ class Observer:
         self._status_probe = status_probe
         self._log_timestamps = log_timestamps
         self._exits = exits
-        self._period = PERIOD.get(self._world.name, REAL_PERIOD)
+        self._period = SIMULATED_PERIOD if traits_of(self._world.name).simulated else REAL_PERIOD
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._closed = False
 

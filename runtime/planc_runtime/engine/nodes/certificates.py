@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -44,7 +45,7 @@ class Certificates:
             from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 
             self._cached_authority = CertificateAuthority(
-                fixed_length=self._topology.world.name == "sim"
+                fixed_length=traits_of(self._topology.world.name).simulated
             )
         return self._cached_authority
 
@@ -128,7 +129,9 @@ class Certificates:
         key = authority.new_key()
         cert, private_key = authority.certify(key, name, places), key_pem(key)
         next_key = authority.new_key()
-        foreign_authority = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
+        foreign_authority = CertificateAuthority(
+            fixed_length=traits_of(self._topology.world.name).simulated
+        )
         return {
             "ca": authority.certificate,
             "cert": cert,

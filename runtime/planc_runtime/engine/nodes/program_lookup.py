@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages, World
@@ -42,7 +43,7 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
         folder = config.root / service.folder
         for need in service.needs:
             choices = list(_flatten([need]))
-            if world.name == "sim":
+            if traits_of(world.name).simulated:
                 choices = [choice for choice in choices if isinstance(choice, ModuleNeed)]
             if choices and not any(
                 _is_installed(choice, folder, config.root) for choice in choices

@@ -2,23 +2,13 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from importlib.metadata import EntryPoint, entry_points
 
+from planc_runtime.backends.catalog import BUILT_IN, GROUP, built_in_class
 from planc_runtime.backends.legacy_plugin_adapter import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
 from planc_vocabulary.platform_support import REMEDY, unsupported_reason
-
-GROUP = "planc.backends"
-BUILT_IN = {
-    "sim": "planc_runtime.backends.sim.backend:SimBackend",
-    "local": "planc_runtime.backends.local.backend:LocalBackend",
-    "docker": "planc_runtime.backends.docker.backend:DockerBackend",
-    "kubernetes": "planc_runtime.backends.kubernetes.backend:KubernetesBackend",
-    "external": "planc_runtime.backends.external.backend:ExternalBackend",
-}
-"""These are listed here because scanning the entry points takes longer than loading a backend."""
 
 
 def find_backend(name: str) -> Backend:
@@ -26,8 +16,7 @@ def find_backend(name: str) -> Backend:
     if reason := unsupported_reason(name):
         raise CannotRun(reason, help=REMEDY)
     if name in BUILT_IN:
-        module, _, attribute = BUILT_IN[name].partition(":")
-        backend: Backend = getattr(import_module(module), attribute)()
+        backend: Backend = built_in_class(name)()
         return backend
     points = {point.name: point for point in entry_points(group=GROUP)}
     if name not in points:

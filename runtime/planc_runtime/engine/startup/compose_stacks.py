@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.compose_lowering import dns_names, lower_service
 from planc_runtime.errors import CannotRun, NotSupported
@@ -30,7 +31,7 @@ def with_stacks(
     Returns the new settings, and the redactor of the stacks' secrets.
     """
     declaration, backend = config.declaration, config.options.backend
-    if backend in ("sim", "local"):
+    if not traits_of(backend).compose:
         raise NotSupported(backend, "run a Compose stack", help="run it with `--on docker`")
     stacks = read_stacks(declaration.clusters, config.root)
     clusters = tuple(lower_cluster(cluster, stacks) for cluster in declaration.clusters)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.credentials import credential_variables
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.nodes.certificates import SECRET, Certificates
@@ -140,7 +141,9 @@ class LaunchBuilder:
             cwd=None
             if service.cwd is None
             else _cwd(render_template(service.cwd, scope), folder, self.config.root),
-            programs=() if self.world.name == "sim" else program_folders(service, self.config.root),
+            programs=()
+            if traits_of(self.world.name).simulated
+            else program_folders(service, self.config.root),
             container=render_container(service.container, scope, folder)
             if service.container and isinstance(self.world, PreparesContainers)
             else None,
@@ -168,10 +171,10 @@ class LaunchBuilder:
                     help="a service that also has `command` or `python` runs without its image",
                 )
             return None
-        if self.world.name == "sim":
+        if traits_of(self.world.name).simulated:
             if service.python is None:
                 raise NotSupported(
-                    "sim",
+                    self.world.name,
                     f"run the program of service {service.name!r}",
                     help='give it a `python "module:main"` form, or run it --on local',
                 )
@@ -242,7 +245,7 @@ def with_user(
     service: Service, argv: tuple[str, ...] | None, node: ClusterNode, scope: Scope, world: World
 ) -> tuple[str, ...] | None:
     """Return a command that runs as the service's user. The engine sets the user of an image."""
-    uses_this_host = world.name in ("local", "docker") and not runs_from_image(service, world)
+    uses_this_host = traits_of(world.name).local_programs and not runs_from_image(service, world)
     if argv is None or service.user is None or not uses_this_host:
         return argv
     return as_user(render_template(service.user, scope), argv, node.placement.data, node.files)

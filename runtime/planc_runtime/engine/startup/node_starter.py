@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
 from planc_runtime.engine.nodes.template_rendering import render_argv
@@ -74,10 +75,12 @@ class NodeStarter:
         """Run the service's set-up command, once, before the node's first start."""
         if node.service.setup is None or node.launch is None or node.starts or node.external:
             return
-        if self.topology.world.name == "sim":
+        if traits_of(self.topology.world.name).simulated:
             if node.service.command is not None:
                 return  # It prepares the program, which the Python form replaces on `sim`.
-            raise NotSupported("sim", f"run the setup command of service {node.service.name!r}")
+            raise NotSupported(
+                self.topology.world.name, f"run the setup command of service {node.service.name!r}"
+            )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
         try:
             program, *rest = render_argv(node.service.setup, scope)

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -39,7 +40,7 @@ class StartWaiter:
     @contextmanager
     def reporting_slow_start(self, nodes: Sequence[ClusterNode]) -> Iterator[None]:
         """Print one progress line with the awaited nodes if the block takes long in real time."""
-        if self.report is None or self.topology.world.name == "sim":
+        if self.report is None or traits_of(self.topology.world.name).simulated:
             yield
             return
         task = asyncio.create_task(self._name_awaited(nodes, self.report), name="slow start")

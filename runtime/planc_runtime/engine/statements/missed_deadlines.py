@@ -11,6 +11,7 @@ import contextlib
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -46,7 +47,8 @@ class MissedDeadlines:
         if options.survey or expectation.kind is not ResultKind.MISSED_DEADLINE:
             return
         extra = min(
-            max(within, _MIN_SIMULATED if options.backend == "sim" else _MIN_REAL), _MAX_EXTRA
+            max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),
+            _MAX_EXTRA,
         )
         miss = _Miss(expectation, condition, now - within, now + extra)
         self._misses.append(miss)

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from math import nan
 from pathlib import Path
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
@@ -93,7 +94,7 @@ def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: st
     summary, options = recorder.summary, config.options
     backend = world.name
     # Simulated time is the same everywhere.
-    machine = backend if backend == "sim" else fingerprint()
+    machine = backend if traits_of(backend).simulated else fingerprint()
     name = "\n".join((summary.plan, summary.test, text, backend, f"{options.stretch:g}"))
     file = hashlib.sha256(name.encode()).hexdigest()[:24]
     return BaselineStore(
