@@ -67,6 +67,10 @@ class _Sampler:
         self._since, self._last = 0, self._clock()
         return True
 
+    def replaced(self, process: int, successor: int) -> None:
+        if self._pending == process:
+            self._pending = successor
+
     def ended(self, process: int, reply: Reply) -> bool:
         """Record the response to a write; return whether the store rejects reserved keys."""
         if process != self._pending:
@@ -138,6 +142,11 @@ class ReservedKeys(Rule):
         self._written.add(key)
         return False
 
+    def replaced(self, process: int, successor: int) -> None:
+        self._sampler.replaced(process, successor)
+        if process in self._began:
+            self._began[successor] = self._began.pop(process)
+
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         began, meaning, key = self._began.pop(process), op[0].meaning, key_of(op)
         if _is_movable(meaning) and self._sampler.ended(process, reply):
@@ -188,6 +197,11 @@ class ReservedElements(Rule):
     def keeps(self, process: int) -> bool:
         """Return whether the operation that a process has in flight adds a reserved element."""
         return process in self._reserving_processes
+
+    def replaced(self, process: int, successor: int) -> None:
+        self._sampler.replaced(process, successor)
+        if process in self._reserving_processes:
+            self._reserving_processes ^= {process, successor}
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         self._reserving_processes.discard(process)

@@ -41,7 +41,10 @@ class Rule:
         """Record the response to an operation that `adjust` returned."""
 
     def replaced(self, process: int, successor: int) -> None:
-        """Record that a client continues as a new process after an unknown outcome."""
+        """Record that a client continues as a new process after an unknown outcome.
+
+        Within a flow this happens while the operation is in flight, which then ends as `successor`.
+        """
 
 
 def key_of(op: GeneratedOperation) -> Any:

@@ -7,6 +7,8 @@ import random
 from collections.abc import Callable
 from typing import Any
 
+import pytest
+
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.operation_generator import OperationGenerator
@@ -82,3 +84,28 @@ def test_writes_carry_the_tokens_of_their_own_client_and_old_ones_too() -> None:
 
     sent({"acquire": ("lock", "owner"), "write": ("k", "v", "token")}, serve, grants={})
     assert ages == {0, 1}
+
+
+@pytest.mark.parametrize("verb", ["write", "add"])
+def test_a_flow_may_end_as_another_process_than_it_began(verb: str) -> None:
+    def drawn(*, renews: bool) -> list[tuple[Any, ...]]:
+        operations = {"read": ("k",), verb: ("k", "v")} | (
+            {"remove": ("k", "v")} if verb == "add" else {}
+        )
+        shapes = {name: OperationShape(name, each) for name, each in operations.items()}
+        reservation = Reservation(1000, 1999, sampled=verb == "write")
+        mix = dict.fromkeys(shapes, 1 / len(shapes))
+        spec = LoadSpec("k", shapes, mix, keys=KeySpace(1), reservation=reservation)
+        made: list[tuple[Any, ...]] = []
+        arguments = OperationGenerator(
+            spec, random.Random(1), itertools.count(1), lambda: len(made) / 10
+        )
+        process = 0
+        for _ in range(200):
+            made.append((op := arguments.next(process))[1])
+            if renews:
+                arguments.replaced(process, process := process + 1)
+            arguments.ended(op, process, Reply(Outcome.OK))
+        return made
+
+    assert drawn(renews=True) == drawn(renews=False)
