@@ -51,6 +51,7 @@ EXPECTED = {
     "exit": ("failed", ["unexpected_exit KeyError"], "failed"),
     "abort": ("inconclusive", ["aborted"], "inconclusive"),
     "late": ("failed", ["missed_deadline late"], "failed"),
+    "true_only_after_the_heal": ("failed", ["missed_deadline"], "failed"),
 }
 
 

@@ -212,7 +212,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
 
     # Steps and faults.
-    missed_deadlines = MissedDeadlines(config, conditions)
+    missed_deadlines = MissedDeadlines(config, conditions, faults)
     steps = StepRunner(
         context,
         recorder,

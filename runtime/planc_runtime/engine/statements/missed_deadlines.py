@@ -16,13 +16,17 @@ from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.result_kinds import LATE, ResultKind
 
 _MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
 """Seconds. Between these limits, the extra time equals the bound."""
 _LAST_ATTEMPT = 1.0
 """Seconds for a condition whose extra time has passed before it could be repeated."""
+_ROUNDING = 1e-6
 
 
 @dataclass
@@ -30,6 +34,7 @@ class _Miss:
     expectation: ExpectationSummary
     condition: Any
     began: float
+    within: float
     deadline: float
     watcher: asyncio.Task[None] | None = None
     outcome: str = ""
@@ -39,6 +44,7 @@ class _Miss:
 class MissedDeadlines:
     config: ScenarioConfig
     conditions: Conditions
+    faults: ActiveFaults
     _misses: list[_Miss] = field(default_factory=list)
 
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
@@ -50,7 +56,7 @@ class MissedDeadlines:
             max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),
             _MAX_EXTRA,
         )
-        miss = _Miss(expectation, condition, now - within, now + extra)
+        miss = _Miss(expectation, condition, now - within, within, now + extra)
         self._misses.append(miss)
         if is_plain(condition):
             miss.watcher = asyncio.create_task(self._watch(miss))
@@ -73,6 +79,19 @@ class MissedDeadlines:
             if miss.watcher is not None:
                 miss.watcher.cancel()
 
+    def _healed_since(self, bound: float) -> str:
+        """Return a fault that was active at the bound and has ended, which may explain the rest."""
+        for fault in self.faults.all:
+            record = fault.record
+            lasted = FAULTS[fault.kind].lasts and record.hold is not InjectionStatus.SKIPPED
+            if (
+                lasted
+                and record.end is not None
+                and record.start <= bound <= record.end + _ROUNDING
+            ):
+                return record.name
+        return ""
+
     async def _watch(self, miss: _Miss) -> None:
         now = self.conditions.context.now
         seconds = max(miss.deadline - now(), _LAST_ATTEMPT)
@@ -82,6 +101,8 @@ class MissedDeadlines:
             elapsed = now() - miss.began
             if after is None:
                 miss.outcome = f"still not true after {elapsed:.1f} s"
+            elif healed := self._healed_since(miss.began + miss.within):
+                miss.outcome = f"it was true after {elapsed:.1f} s, once `{healed}` had been healed"
             else:
                 miss.expectation.data = {**miss.expectation.data, "true_after": round(elapsed, 3)}
                 miss.expectation.symptom = LATE
