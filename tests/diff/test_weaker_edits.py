@@ -143,6 +143,62 @@ EDITS = [
     ("| 100ms |", "| 900ms |"),
     ("[10%]", "[90%]"),
 ]
+SHOP = """plan "p"
+service app {
+  python    "app:main"
+  ports     http 8000
+  tolerates delays, crash with 2 down
+}
+cluster api { nodes 3 of app }
+client shop over http on port http {
+  place(value ref, amount) POST "/orders" json { ref: ref, amount: amount } returns json.id
+  result(id) GET "/jobs/{id}" returns json
+  orders()   GET "/orders"
+  table()    GET "/table" returns json.rows
+  convert(v) flow {
+    let id = call place(v, 1)
+    let output = call result(id) until code == 200 within 1s
+    let done = call result(v) until done.state == "done" within 2s
+    wait 10ms
+    expect output == upper(v)
+    expect done.size >= 2 and done.ok
+    call orders()
+  }
+}
+workload buyers on api {
+  client shop
+  mix    place 50%, convert 50%
+}
+scenario "orders are stored" {
+  run buyers for 2s
+  expect every acknowledged shop.place by { ref: ref, amount: amount } \
+    appears exactly once in call shop.table() within 3s
+  expect call shop.orders() agrees with call shop.table() within 3s
+}
+"""
+SHOP_EDITS = [
+    ("within 1s", "within 60s"),
+    ("code == 200", "code < 500"),
+    ('done.state == "done"', 'done.state != "new"'),
+    (' until done.state == "done" within 2s', ""),
+    ("    call orders()", "    call orders() until code == 200 within 9s"),
+    ("wait 10ms", "wait 5s"),
+    ("    call orders()", "    wait 1s\n    call orders()"),
+    ("output == upper(v)", "output != none"),
+    ("output == upper(v)", "len(output) == len(v)"),
+    ("output == upper(v)", "output == upper(v) or output == none"),
+    ("    expect output == upper(v)\n", ""),
+    ("size >= 2", "size >= 1"),
+    (" and done.ok", ""),
+    ('GET "/orders"', 'GET "/orders" returns json[0]'),
+    ("json.rows", "json.rows[0]"),
+    ("json.rows", "first(json.rows)"),
+    ("by { ref: ref, amount: amount }", "by { ref: ref }"),
+    ("by { ref: ref, amount: amount }", "by ref"),
+    ("delays, crash with", "delays with"),
+    ("with 2 down", "with 1 down"),
+    (" with 2 down", ""),
+]
 MOVED = PLAN.replace("  always count(leaders(store)) <= 1\n", "").replace(
     "  expect availability", "  always count(leaders(store)) <= 1\n  expect availability"
 )
@@ -157,13 +213,33 @@ def verdicts(folder: Path, old: str, new: str) -> set[Verdict]:
     return {each.verdict for each in comparison.changes}
 
 
-@pytest.mark.parametrize(("old", "new"), EDITS)
+@pytest.mark.parametrize(("old", "new"), EDITS + SHOP_EDITS)
 def test_the_edit_is_weaker_and_undoing_it_is_not(old: str, new: str, tmp_path: Path) -> None:
-    assert PLAN.count(old) == 1
-    edited = PLAN.replace(old, new)
+    plan = PLAN if (old, new) in EDITS else SHOP
+    assert plan.count(old) == 1
+    edited = plan.replace(old, new)
 
-    assert verdicts(tmp_path, PLAN, edited) == {Verdict.WEAKER}
-    assert verdicts(tmp_path, edited, PLAN) <= {Verdict.STRONGER, Verdict.DIFFERENT}
+    assert verdicts(tmp_path, plan, edited) == {Verdict.WEAKER}
+    assert verdicts(tmp_path, edited, plan) <= {Verdict.STRONGER, Verdict.DIFFERENT}
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("upper(v)", "lower(v)"),
+        ("within 1s", "within 100ms"),
+        ("place(v, 1)", "place(v, 2)"),
+        ("    call orders()\n", ""),
+        (
+            "    wait 10ms\n    expect output == upper(v)",
+            "    expect output == upper(v)\n    wait 10ms",
+        ),
+        ("json.rows", "json.items"),
+        ("delays, crash", "delays, restart"),
+    ],
+)
+def test_an_edit_without_a_clear_direction_is_different(old: str, new: str, tmp_path: Path) -> None:
+    assert verdicts(tmp_path, SHOP, SHOP.replace(old, new)) == {Verdict.DIFFERENT}
 
 
 def test_an_invariant_that_begins_after_the_faults_is_weaker(tmp_path: Path) -> None:

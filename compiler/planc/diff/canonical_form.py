@@ -314,6 +314,11 @@ def flat(op: str, form: Form) -> tuple[Form, ...]:
     return tuple(form[1:]) if isinstance(form, tuple) and form and form[0] == op else (form,)
 
 
+def contains(form: Form, part: Form) -> bool:
+    """Return whether a form is a part or has it inside."""
+    return bool(form == part) or (type(form) is tuple and any(contains(e, part) for e in form))
+
+
 def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
     """Sort each run of consecutive floating statements."""
     found: list[Form] = []

@@ -17,6 +17,9 @@ from planc.diff.change import (
     combine_verdicts,
 )
 from planc.diff.change_collector import Differ, Scope
+from planc.diff.flow_comparison import compare_flows
+from planc.diff.strictness import field
+from planc_vocabulary.protocols import get_protocol
 
 NOT_CHECKED = stricter_edit_caveats.always(
     "a response that counts as a failure is not checked in the history"
@@ -48,8 +51,12 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
     before, after = ({each.name: each for each in part.operations} for part in (old, new))
     for name in sorted({*before, *after}):
         a, b = before.get(name), after.get(name)
+        if a and b and isinstance(a.action, m.Flow) and isinstance(b.action, m.Flow):
+            compare_flows(differ, a.action, b.action, f"the flow `{new.name}.{name}`")
+            a = a.changed(action=None)
+            b = b.changed(action=None)
         if not differ.same(a, b, Scope()):
-            verdict = _compare_operation(differ, a, b) if a and b else DIFFERENT
+            verdict = _compare_operation(differ, a, b, new) if a and b else DIFFERENT
             failure_condition_changed = (
                 a and b and not differ.same(a.fails_when, b.fails_when, Scope())
             )
@@ -57,24 +64,61 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
                        caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
 
 
-def _compare_operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
+def _compare_operation(
+    differ: Differ, old: m.Operation, new: m.Operation, client: m.Client
+) -> Verdict:
     one, other = (e.changed(returns=None, fails_when=None, unknown_when=None) for e in (old, new))
-    if isinstance(old.action, m.Flow) and isinstance(new.action, m.Flow):
-        checks = [
-            {side.of(s, Scope().new) for s in flow.steps if isinstance(s, m.FlowExpect)}
-            for side, flow in ((differ.old_canon, old.action), (differ.new_canon, new.action))
-        ]
-        if checks[0] - checks[1] and len(checks[1]) < len(checks[0]):
-            return WEAKER
     if not differ.same(one, other, Scope()):
         return DIFFERENT
+    before, after = differ.forms(old.returns, new.returns, Scope())
+    returns = _compare_returns(before, after)
+    if returns and _is_query(differ, client, new.name):
+        # Without `returns`, a query gives its whole response.
+        whole = ("name", next(iter(get_protocol(client.over).answer), ""))
+        returns = _compare_queried(before or whole, after or whole)
     verdicts = (
-        _compare_returns(*differ.forms(old.returns, new.returns, Scope())),
+        returns,
         holds_more(differ, old.fails_when, new.fails_when, STRONGER),
         holds_more(differ, old.unknown_when, new.unknown_when, WEAKER),
     )
     verdict = combine_verdicts(filter(None, verdicts))
     return DIFFERENT if verdict is NEUTRAL else verdict
+
+
+def _is_query(differ: Differ, client: m.Client, name: str) -> bool:
+    """Return whether an `appears` or an `agrees with` of either revision reads an operation."""
+    identity = differ.new.identity(client.key)
+    return any(
+        isinstance(call, m.ClientCall)
+        and (side.identity(call.client.key), call.operation) == (identity, name)
+        for side in (differ.old, differ.new)
+        for plan in side.snapshot.plans.values()
+        for scenario in plan.scenarios
+        for check in m.walk(scenario)
+        if isinstance(check, m.ExpectAppears | m.ExpectAgrees)
+        for call in check.calls
+    )
+
+
+def _compare_queried(old: Form, new: Form) -> Verdict:
+    """Compare the results of a query. A part of the former result leaves the rest unchecked."""
+    if _is_part(new, old):
+        return WEAKER
+    return STRONGER if _is_part(old, new) else _compare_returns(old, new) or DIFFERENT
+
+
+def _is_part(part: Form, whole: Form) -> bool:
+    """Return whether an expression selects items or fields from another one."""
+    match part:
+        case ("Member" | "Element", *_):
+            inner = field(part, "value")
+        case ("apply", "first" | "last" | "len" | "count", _, (inner,)):
+            pass
+        case ("RecordOf", *_) if whole[0] == "RecordOf":
+            return set(field(part, "fields")) < set(field(whole, "fields"))
+        case _:
+            return False
+    return bool(inner == whole) or _is_part(inner, whole)
 
 
 def _compare_returns(old: Form, new: Form) -> Verdict | None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.diff import call_comparison, stricter_edit_caveats, strictness
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, by_set
+from planc.diff.canonical_form import Form
+from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set
 from planc.diff.change_collector import Differ, Scope
 
 _FORBIDDEN = {
@@ -26,7 +27,10 @@ def compare_appears(
             _id_text(differ.old.text(old.id.span), old),
             _id_text(differ.new.text(new.id.span), new),
         )
-        differ.add(DIFFERENT, "expectation", "the id of an operation", old, new, scope, texts=texts)
+        verdict: Verdict | None = DIFFERENT
+        if not old.shared_ids and not new.shared_ids:
+            verdict = _compare_ids(*differ.forms(old.id, new.id, scope))
+        differ.add(verdict, "expectation", "the id of an operation", old, new, scope, texts=texts)
     if old.times != new.times:
         verdict = by_set(_FORBIDDEN[old.times], _FORBIDDEN[new.times], STRONGER)
         subject, texts = "how often an operation appears", (old.times, new.times)
@@ -80,6 +84,21 @@ def _compare_selections(
         verdict = WEAKER if new.acknowledged else STRONGER
         texts = ("all", "acknowledged") if new.acknowledged else ("acknowledged", "all")
         differ.add(verdict, "expectation", subject, old, new, scope, texts=texts)
+
+
+def _compare_ids(old: Form, new: Form) -> Verdict:
+    """Compare two ids. One with fewer parts compares fewer fields of each row."""
+    before, after = _parts(old), _parts(new)
+    if old[0] != new[0]:
+        before, after = ({value for _, value in each} for each in (before, after))
+    return by_set(before, after, STRONGER) or DIFFERENT
+
+
+def _parts(id: Form) -> set[Form]:
+    """Return the values of an id, each with the name of its field if it has one."""
+    if id[0] == "RecordOf":
+        return set(strictness.field(id, "fields"))
+    return {(None, each) for each in (strictness.field(id, "items") if id[0] == "ListOf" else [id])}
 
 
 def _id_text(source: str, check: m.ExpectAppears) -> str:

@@ -311,12 +311,27 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
         )
     compare_lifecycles(differ, old, new)
-    compare_attribute(differ, "service", f"`tolerates` of {name}", old, new, "tolerates")
+    tolerated = _compare_tolerances(differ, old.tolerates, new.tolerates)
+    compare_attribute(differ, "service", f"`tolerates` of {name}", old, new, "tolerates", tolerated)
     compare_planted_bugs(differ, old, new)
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
     subject = f"unexpected exits of the nodes of {name}"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
+
+
+def _compare_tolerances(
+    differ: Differ, old: m.Tolerance | None, new: m.Tolerance | None
+) -> Verdict:
+    """Compare the faults that a hunt may inject. Without a declaration, the hunt guesses them."""
+    if old is None or new is None:
+        return DIFFERENT
+    largest = max((size for sizes in differ.sizes for size in sizes.values()), default=1)
+    minority = max(1, (largest - 1) // 2)
+    before, after = (minority if each.down is None else each.down for each in (old, new))
+    verdicts = (by_set(old.kinds, new.kinds, STRONGER), by_size(before, after, STRONGER))
+    verdict = combine_verdicts(filter(None, verdicts))
+    return DIFFERENT if verdict is NEUTRAL else verdict
 
 
 def compare_lifecycles(differ: Differ, old: m.Service, new: m.Service) -> None:
