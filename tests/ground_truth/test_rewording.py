@@ -45,6 +45,7 @@ EXPECTED = {
     "key_lost_in_a_flow": ("failed", ["check lost"], "failed"),
     "false_expect_in_a_flow": ("failed", ["check"], "failed"),
     "thin_history": ("inconclusive", ["vacuous"], "inconclusive"),
+    "thin_history_and_corrupt_reads": ("inconclusive", ["vacuous", "undecodable"], "inconclusive"),
     "call_times_out": ("passed", [], "passed"),
     "failed_step": ("failed", ["step"], "inconclusive"),
     "exception_in_python": ("failed", ["user_code OSError"], "failed"),
@@ -89,6 +90,7 @@ def test_rewording_changes_no_verdict_and_no_finding(scenarios: dict[str, Any]) 
     assert {name: found[:3] for name, found in original.items()} == EXPECTED
     assert original["abort"][4] == (True, False, False)
     assert original["thin_history"][4] == (False, True, False)
+    assert original["thin_history_and_corrupt_reads"][4] == (False, False, False)
     assert original["exception_in_python"][3][0][1] == "OSError"
     for text in TEXTS:
         with pytest.MonkeyPatch.context() as patch:

@@ -40,6 +40,10 @@ _IDLE_FAULTS = frozenset(
     {ResultKind.FAULT_NOT_APPLIED, ResultKind.FAULT_WITHOUT_EFFECT, ResultKind.FAULT_WITHOUT_LOAD}
 )
 """The reasons that only say that a generated fault has missed."""
+_LACK_OF_LOAD = frozenset(
+    {ResultKind.VACUOUS, ResultKind.WORKLOAD_IDLE, ResultKind.WORKLOAD_UNANSWERED}
+)
+"""The results that a repetition with more load may replace without hiding a defect."""
 
 
 @dataclass(frozen=True)
@@ -127,7 +131,7 @@ def read_trial_result(
     elif verdict == "inconclusive" and doubts:
         reason = str(doubts[0])
     events = list(read_events(folder))
-    kinds = {each.kind for each in undecided} | {each.kind for each in summary.reasons}
+    kinds = {each.kind for each in undecided} | {each.kind for each in doubts}
     return TrialResult(
         verdict,
         violations,
@@ -138,7 +142,7 @@ def read_trial_result(
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
         is_aborted=ResultKind.ABORTED in kinds,
-        is_vacuous=bool(undecided) and all(e.kind is ResultKind.VACUOUS for e in undecided),
+        is_vacuous=bool(undecided) and kinds <= _LACK_OF_LOAD,
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
     )
