@@ -18,9 +18,9 @@ from math import inf
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.operation_semantics import VALUES, Meaning
@@ -67,6 +67,10 @@ class _Sampler:
         self._since, self._last = 0, self._clock()
         return True
 
+    def replaced(self, process: int, successor: int) -> None:
+        if self._pending == process:
+            self._pending = successor
+
     def ended(self, process: int, reply: Reply) -> bool:
         """Record the response to a write; return whether the store rejects reserved keys."""
         if process != self._pending:
@@ -77,8 +81,11 @@ class _Sampler:
             return False
         self._attempts -= self._ordinary_works
         self._ordinary_works = False
-        error = reply.error or ""
-        if reply.outcome is Outcome.FAIL and error.startswith("4") and error not in _TRANSIENT:
+        status = str(reply.fields.get("status"))
+        is_refused = reply.outcome is Outcome.FAIL and (
+            reply.reply_class not in DECLINED or status == "412"
+        )
+        if is_refused and status.startswith("4") and status not in _TRANSIENT:
             self._attempts = 0
         return not self._attempts
 
@@ -135,13 +142,18 @@ class ReservedKeys(Rule):
         self._written.add(key)
         return False
 
+    def replaced(self, process: int, successor: int) -> None:
+        self._sampler.replaced(process, successor)
+        if process in self._began:
+            self._began[successor] = self._began.pop(process)
+
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         began, meaning, key = self._began.pop(process), op[0].meaning, key_of(op)
         if _is_movable(meaning) and self._sampler.ended(process, reply):
             self._reservation.rejected.extend(self._tried)
         if not self._reservation.sampled or self._reservation.rejected:
             return
-        if meaning.verb == "read" and (reply.outcome is Outcome.OK or reply.error in NOT_FOUND):
+        if meaning.verb == "read" and reply.reply_class in (ReplyClass.OK, ReplyClass.NOT_FOUND):
             found = reply.value if reply.outcome is Outcome.OK else None
             (self._held.add if self._is_behind(key, found, began) else self._held.discard)(key)
         elif meaning.verb in _OVERWRITES and reply.outcome is Outcome.OK:
@@ -185,6 +197,11 @@ class ReservedElements(Rule):
     def keeps(self, process: int) -> bool:
         """Return whether the operation that a process has in flight adds a reserved element."""
         return process in self._reserving_processes
+
+    def replaced(self, process: int, successor: int) -> None:
+        self._sampler.replaced(process, successor)
+        if process in self._reserving_processes:
+            self._reserving_processes ^= {process, successor}
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         self._reserving_processes.discard(process)

@@ -27,7 +27,7 @@ from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.loader import error_for, load_client, load_reference
 from planc_runtime.engine.usercode.network_host_thread_contexts import HostContexts
 from planc_runtime.engine.usercode.object_store import ObjectStore
-from planc_runtime.errors import CannotRun, NotInstalled, PlancError
+from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 
@@ -94,9 +94,11 @@ class Worker(asyncio.Protocol):
         except asyncio.CancelledError:
             answer = ("cancelled", None)
         except NotSent as refusal:
-            answer = ("not sent", (str(refusal), refusal.word))
+            answer = ("not sent", (str(refusal), refusal.word, refusal.error_class.value))
         except TimeoutError:
             answer = ("timeout", None)
+        except UserCodeFailed as error:
+            answer = ("raised", (error.message, error.reference, error.exception))
         except PlancError as error:
             kinds = {CannotRun: "cannot", NotInstalled: "skip"}
             kind = kinds.get(type(error), "failed")
@@ -199,12 +201,17 @@ class Worker(asyncio.Protocol):
 
     async def _ask(
         self, client: int, node: tuple[Any, ...], operation: str, arguments: Sequence[Any]
-    ) -> tuple[str, Any, str | None]:
+    ) -> tuple[str, Any, str | None, str | None]:
         hosted = self._clients[client]
         operation_spec = hosted.operations[operation]
         scope = dict(zip(operation_spec.parameters, arguments, strict=True))
         reply = await hosted.wire.ask(Endpoint(*node), operation_spec, scope)
-        return reply.outcome.value, reply.value, reply.error
+        return (
+            reply.outcome.value,
+            reply.value,
+            reply.error,
+            reply.error_class and reply.error_class.value,
+        )
 
     async def _prepare(self, client: int, node: tuple[Any, ...]) -> None:
         await self._clients[client].wire.prepare(Endpoint(*node))
