@@ -16,6 +16,7 @@ from types import ModuleType
 from coverage import Coverage
 
 from planc_runtime.backend_support.launch.jvm_hook_builder import build_hook
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.code_coverage import jacoco_installation
 from planc_runtime.code_coverage.conversion import convert
 from planc_runtime.code_coverage.measurement_settings import MeasurementSettings
@@ -47,8 +48,9 @@ class CoverageMeasurement:
         self._record: ScenarioCoverage | None = None
 
     @contextmanager
-    def running(self, summary: ScenarioSummary, *, in_process: bool) -> Iterator[None]:
+    def running(self, summary: ScenarioSummary) -> Iterator[None]:
         """Measure the nodes that run in the block, and then convert their data."""
+        in_process = traits_of(summary.backend).simulated
         tree = _tree_of(_root_and_module(self._declaration)[0])
         folders, settings = service_folders(self._declaration), _settings_of(tree)
         if not in_process:

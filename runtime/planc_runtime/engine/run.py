@@ -75,7 +75,7 @@ def run_scenario(
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
             config, redactor = with_stacks(config, summary)
-        measured = coverage and coverage.running(summary, in_process=options.backend == "sim")
+        measured = coverage and coverage.running(summary)
         with measured or nullcontext(), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
     except BaseException as error:
