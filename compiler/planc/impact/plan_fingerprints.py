@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 _SCENARIO = re.compile(r"^(?=@planc\.scenario\()", re.MULTILINE)
 _FUNCTION = re.compile(r"^async def (\w+)\(", re.MULTILINE)
-_LINE = re.compile(r"  # :\d+$", re.MULTILINE)
+_LINE = re.compile(r"^ *# .*\n", re.MULTILINE)
 """The comment with a statement's line in the plan, which does not affect behaviour."""
 
 
