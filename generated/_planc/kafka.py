@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-topic = planc.client(  # :71
+# > client topic over python "planc_libraries.kafka_clients:Topic" on por...
+topic = planc.client(
     "topic",
     over="python",
     folder="@planc",
@@ -19,7 +20,8 @@ topic = planc.client(  # :71
     route="leader",
 )
 
-kafka = planc.service(  # :4
+# > service kafka {
+kafka = planc.service(
     "kafka",
     folder="@planc",
     command=planc.text(
@@ -130,7 +132,10 @@ kafka = planc.service(  # :4
             "\n",
         ),
     },
-    ports={"kafka": 9092, "controller": 9093},
+    ports={
+        "kafka": 9092,
+        "controller": 9093,
+    },
     params={
         "acks": "all",
         "replication_factor": 3,
@@ -158,18 +163,26 @@ kafka = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.kafka_status:wait_for_brokers", node),  # :64
-        planc.do_wait_until(  # :65
+        # > python "planc_libraries.kafka_status:wait_for_brokers"(node)
+        planc.do_python("planc_libraries.kafka_status:wait_for_brokers", node),
+        # > wait until call topic.create() on node within 2min
+        planc.do_wait_until(
             planc.succeeds(planc.do_call(topic, "create", on=node)),
             within=planc.quantity("2min"),
         ),
-        planc.do_python("planc_libraries.kafka_status:wait_for_replicas", node),  # :66
+        # > python "planc_libraries.kafka_status:wait_for_replicas"(node)
+        planc.do_python("planc_libraries.kafka_status:wait_for_replicas", node),
     ),
 )
 
-kafka_nodes = planc.cluster("kafka_nodes", planc.nodes(3, kafka))  # :79
+# > cluster kafka_nodes {
+kafka_nodes = planc.cluster(
+    "kafka_nodes",
+    planc.nodes(3, kafka),
+)
 
-kafka_load = planc.workload(  # :83
+# > workload kafka_load on kafka_nodes {
+kafka_load = planc.workload(
     "kafka_load",
     on=kafka_nodes,
     client=topic,

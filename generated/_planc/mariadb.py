@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-registers = planc.client(  # :90
+# > client registers over sql "pymysql" on port sql {
+registers = planc.client(
     "registers",
     over="sql",
     python="pymysql:connect",
@@ -51,7 +52,8 @@ registers = planc.client(  # :90
     },
 )
 
-counters = planc.client(  # :100
+# > client counters over sql "pymysql" on port sql {
+counters = planc.client(
     "counters",
     over="sql",
     python="pymysql:connect",
@@ -104,7 +106,8 @@ counters = planc.client(  # :100
     },
 )
 
-mariadb = planc.service(  # :4
+# > service mariadb {
+mariadb = planc.service(
     "mariadb",
     folder="@planc",
     command=planc.text(
@@ -143,7 +146,10 @@ mariadb = planc.service(  # :4
         planc.var("node")["data"],
     ),
     user="mysql",
-    env={"MARIADB_USER": "planc", "MARIADB_DATABASE": "planc"},
+    env={
+        "MARIADB_USER": "planc",
+        "MARIADB_DATABASE": "planc",
+    },
     files={
         "init.sql": planc.text(
             "set sql_log_bin = 0;\ncreate database if not exists planc;\ncreate user if not exists planc, root@'%';\ngrant all on planc.* to planc;\ngrant process, slave monitor on *.* to planc;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int) engine = InnoDB;\nset global read_only = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global rpl_semi_sync_master_enabled = ",
@@ -182,13 +188,17 @@ mariadb = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.mariadb_replication:form", node),  # :40
-        planc.do_call(registers, "create", on=node),  # :41
-        planc.do_call(counters, "create", on=node),  # :42
+        # > python "planc_libraries.mariadb_replication:form"(node)
+        planc.do_python("planc_libraries.mariadb_replication:form", node),
+        # > call registers.create() on node
+        planc.do_call(registers, "create", on=node),
+        # > call counters.create() on node
+        planc.do_call(counters, "create", on=node),
     ),
 )
 
-mysql = planc.service(  # :46
+# > service mysql {
+mysql = planc.service(
     "mysql",
     folder="@planc",
     command=planc.text(
@@ -224,7 +234,10 @@ mysql = planc.service(  # :46
         planc.var("node")["data"],
         "/db",
     ),
-    env={"MYSQL_USER": "planc", "MYSQL_DATABASE": "planc"},
+    env={
+        "MYSQL_USER": "planc",
+        "MYSQL_DATABASE": "planc",
+    },
     files={
         "init.sql": "set sql_log_bin = 0;\ncreate database if not exists planc;\ncreate user if not exists planc, root@'%';\ngrant all on planc.* to planc;\ngrant process, replication client on *.* to planc;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int);\nset @replica = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global read_only = @replica;\n",
     },
@@ -252,13 +265,17 @@ mysql = planc.service(  # :46
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.mariadb_replication:form", node),  # :82
-        planc.do_call(registers, "create", on=node),  # :83
-        planc.do_call(counters, "create", on=node),  # :84
+        # > python "planc_libraries.mariadb_replication:form"(node)
+        planc.do_python("planc_libraries.mariadb_replication:form", node),
+        # > call registers.create() on node
+        planc.do_call(registers, "create", on=node),
+        # > call counters.create() on node
+        planc.do_call(counters, "create", on=node),
     ),
 )
 
-sessions = planc.client(  # :110
+# > client sessions over sql "pymysql" on port sql {
+sessions = planc.client(
     "sessions",
     over="sql",
     python="pymysql:connect",
@@ -273,7 +290,8 @@ sessions = planc.client(  # :110
     },
 )
 
-admin = planc.client(  # :115
+# > client admin over python "planc_libraries.mariadb_replication:Admin" ...
+admin = planc.client(
     "admin",
     over="python",
     folder="@planc",
@@ -283,26 +301,42 @@ admin = planc.client(  # :115
     timeout=30.0,
 )
 
-mariadb_nodes = planc.cluster("mariadb_nodes", planc.nodes(1, mariadb))  # :120
+# > cluster mariadb_nodes {
+mariadb_nodes = planc.cluster(
+    "mariadb_nodes",
+    planc.nodes(1, mariadb),
+)
 
-mysql_nodes = planc.cluster("mysql_nodes", planc.nodes(1, mysql))  # :124
+# > cluster mysql_nodes {
+mysql_nodes = planc.cluster(
+    "mysql_nodes",
+    planc.nodes(1, mysql),
+)
 
-mariadb_load = planc.workload(  # :128
+# > workload mariadb_load on mariadb_nodes {
+mariadb_load = planc.workload(
     "mariadb_load",
     on=mariadb_nodes,
     client=registers,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
-mysql_load = planc.workload(  # :136
+# > workload mysql_load on mysql_nodes {
+mysql_load = planc.workload(
     "mysql_load",
     on=mysql_nodes,
     client=registers,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-mongodb = planc.service(  # :4
+# > service mongodb {
+mongodb = planc.service(
     "mongodb",
     folder="@planc",
     command=planc.text(
@@ -55,11 +56,13 @@ mongodb = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.mongodb_replica_set:form", node),  # :28
+        # > python "planc_libraries.mongodb_replica_set:form"(node)
+        planc.do_python("planc_libraries.mongodb_replica_set:form", node),
     ),
 )
 
-documents = planc.client(  # :33
+# > client documents over python "planc_libraries.mongodb_clients:Documen...
+documents = planc.client(
     "documents",
     over="python",
     folder="@planc",
@@ -74,7 +77,8 @@ documents = planc.client(  # :33
     route="leader",
 )
 
-sets = planc.client(  # :42
+# > client sets over python "planc_libraries.mongodb_clients:Sets" on por...
+sets = planc.client(
     "sets",
     over="python",
     folder="@planc",
@@ -88,7 +92,8 @@ sets = planc.client(  # :42
     route="leader",
 )
 
-secondary_reads = planc.client(  # :50
+# > client secondary_reads over python "planc_libraries.mongodb_clients:S...
+secondary_reads = planc.client(
     "secondary_reads",
     over="python",
     folder="@planc",
@@ -99,7 +104,8 @@ secondary_reads = planc.client(  # :50
     route="any",
 )
 
-admin = planc.client(  # :57
+# > client admin over python "planc_libraries.mongodb_clients:Admin" on p...
+admin = planc.client(
     "admin",
     over="python",
     folder="@planc",
@@ -110,14 +116,22 @@ admin = planc.client(  # :57
     route="leader",
 )
 
-mongodb_nodes = planc.cluster("mongodb_nodes", planc.nodes(3, mongodb))  # :63
+# > cluster mongodb_nodes {
+mongodb_nodes = planc.cluster(
+    "mongodb_nodes",
+    planc.nodes(3, mongodb),
+)
 
-mongodb_load = planc.workload(  # :67
+# > workload mongodb_load on mongodb_nodes {
+mongodb_load = planc.workload(
     "mongodb_load",
     on=mongodb_nodes,
     client=documents,
     clients=4,
     think=planc.quantity("50ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )

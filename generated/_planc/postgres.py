@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-registers = planc.client(  # :42
+# > client registers over sql "psycopg" on port sql {
+registers = planc.client(
     "registers",
     over="sql",
     python="psycopg:connect",
@@ -51,7 +52,8 @@ registers = planc.client(  # :42
     },
 )
 
-lists = planc.client(  # :52
+# > client lists over sql "psycopg" on port sql {
+lists = planc.client(
     "lists",
     over="sql",
     python="psycopg:connect",
@@ -96,7 +98,8 @@ lists = planc.client(  # :52
     },
 )
 
-counters = planc.client(  # :61
+# > client counters over sql "psycopg" on port sql {
+counters = planc.client(
     "counters",
     over="sql",
     python="psycopg:connect",
@@ -147,7 +150,8 @@ counters = planc.client(  # :61
     },
 )
 
-postgres = planc.service(  # :4
+# > service postgres {
+postgres = planc.service(
     "postgres",
     folder="@planc",
     command=planc.text(
@@ -225,13 +229,17 @@ postgres = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_call(registers, "create", on=node),  # :34
-        planc.do_call(lists, "create", on=node),  # :35
-        planc.do_call(counters, "create", on=node),  # :36
+        # > call registers.create() on node
+        planc.do_call(registers, "create", on=node),
+        # > call lists.create() on node
+        planc.do_call(lists, "create", on=node),
+        # > call counters.create() on node
+        planc.do_call(counters, "create", on=node),
     ),
 )
 
-sessions = planc.client(  # :70
+# > client sessions over sql "psycopg" on port sql {
+sessions = planc.client(
     "sessions",
     over="sql",
     python="psycopg:connect",
@@ -245,7 +253,8 @@ sessions = planc.client(  # :70
     },
 )
 
-admin = planc.client(  # :75
+# > client admin over sql "psycopg" on port sql {
+admin = planc.client(
     "admin",
     over="sql",
     python="psycopg:connect",
@@ -260,14 +269,22 @@ admin = planc.client(  # :75
     },
 )
 
-postgres_nodes = planc.cluster("postgres_nodes", planc.nodes(1, postgres))  # :80
+# > cluster postgres_nodes {
+postgres_nodes = planc.cluster(
+    "postgres_nodes",
+    planc.nodes(1, postgres),
+)
 
-postgres_load = planc.workload(  # :84
+# > workload postgres_load on postgres_nodes {
+postgres_load = planc.workload(
     "postgres_load",
     on=postgres_nodes,
     client=registers,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-queue = planc.client(  # :83
+# > client queue over python "planc_libraries.rabbitmq_clients:Queue" on ...
+queue = planc.client(
     "queue",
     over="python",
     folder="@planc",
@@ -18,7 +19,8 @@ queue = planc.client(  # :83
     timeout=3.0,
 )
 
-rabbitmq = planc.service(  # :4
+# > service rabbitmq {
+rabbitmq = planc.service(
     "rabbitmq",
     folder="@planc",
     command='rabbitmq-server -rabbit server_properties \'[{planc_starting,"true"}]\'\n             -eval \'ok = file:eval(os:getenv("HOME") ++ "/after_start.erl")\'',
@@ -88,7 +90,11 @@ rabbitmq = planc.service(  # :4
         ),
     },
     modes={".erlang.cookie": "600"},
-    ports={"amqp": 5672, "prometheus": 15692, "peer": 25672},
+    ports={
+        "amqp": 5672,
+        "prometheus": 15692,
+        "peer": 25672,
+    },
     params={
         "queue_type": "quorum",
         "confirms": True,
@@ -124,24 +130,31 @@ rabbitmq = planc.service(  # :4
         ),
     },
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :77
+        # > wait until call queue.create() on node within 2min
+        planc.do_wait_until(
             planc.succeeds(planc.do_call(queue, "create", on=node)),
             within=planc.quantity("2min"),
         ),
-        planc.do_python(  # :78
-            "planc_libraries.rabbitmq_status:wait_for_cluster",
-            node,
-        ),
+        # > python "planc_libraries.rabbitmq_status:wait_for_cluster"(node)
+        planc.do_python("planc_libraries.rabbitmq_status:wait_for_cluster", node),
     ),
 )
 
-rabbitmq_nodes = planc.cluster("rabbitmq_nodes", planc.nodes(3, rabbitmq))  # :90
+# > cluster rabbitmq_nodes {
+rabbitmq_nodes = planc.cluster(
+    "rabbitmq_nodes",
+    planc.nodes(3, rabbitmq),
+)
 
-rabbitmq_load = planc.workload(  # :94
+# > workload rabbitmq_load on rabbitmq_nodes {
+rabbitmq_load = planc.workload(
     "rabbitmq_load",
     on=rabbitmq_nodes,
     client=queue,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"enqueue": 0.7, "dequeue": 0.3},
+    mix={
+        "enqueue": 0.7,
+        "dequeue": 0.3,
+    },
 )

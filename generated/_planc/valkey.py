@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-valkey = planc.service(  # :7
+# > service valkey {
+valkey = planc.service(
     "valkey",
     folder="@planc",
     command=planc.text(
@@ -78,7 +79,8 @@ valkey = planc.service(  # :7
     },
 )
 
-sentinel = planc.service(  # :43
+# > service sentinel {
+sentinel = planc.service(
     "sentinel",
     folder="@planc",
     command=planc.text(
@@ -126,7 +128,11 @@ sentinel = planc.service(  # :43
         ),
     },
     ports={"sentinel": 26379},
-    params={"quorum": 2, "down_after_ms": 800, "sentinel_config": ""},
+    params={
+        "quorum": 2,
+        "down_after_ms": 800,
+        "sentinel_config": "",
+    },
     needs=[planc.binary("valkey-server", package="conda-forge::valkey-server")],
     ready=planc.ready(planc.tcp_open("sentinel"), within=30.0),
     status=planc.status(planc.python("planc_libraries.redis_status:sentinel")),
@@ -146,7 +152,8 @@ sentinel = planc.service(  # :43
     },
 )
 
-shard = planc.service(  # :70
+# > service shard {
+shard = planc.service(
     "shard",
     folder="@planc",
     command=planc.text(
@@ -170,7 +177,10 @@ shard = planc.service(  # :70
         planc.var("node")["ip"],
     ),
     files={"redis.conf": planc.text(planc.var("param")["config"], "\n")},
-    ports={"redis": 6379, "bus": 16379},
+    ports={
+        "redis": 6379,
+        "bus": 16379,
+    },
     params={
         "appendonly": "yes",
         "appendfsync": "always",
@@ -185,11 +195,13 @@ shard = planc.service(  # :70
     roles={"leader": planc.var("status")["role"] == "primary"},
     stop=planc.stop("SIGTERM", kill_after=3.0),
     after_ready=lambda node: planc.sequence(
-        planc.do_python("planc_libraries.redis_cluster:form", node),  # :90
+        # > python "planc_libraries.redis_cluster:form"(node)
+        planc.do_python("planc_libraries.redis_cluster:form", node),
     ),
 )
 
-kv = planc.client(  # :95
+# > client kv over redis on port redis {
+kv = planc.client(
     "kv",
     over="redis",
     port="redis",
@@ -211,7 +223,8 @@ kv = planc.client(  # :95
     connect={"password": planc.var("node")["password"]},
 )
 
-sharded_kv = planc.client(  # :104
+# > client sharded_kv over redis on port redis {
+sharded_kv = planc.client(
     "sharded_kv",
     over="redis",
     port="redis",
@@ -232,7 +245,8 @@ sharded_kv = planc.client(  # :104
     connect={"password": planc.var("node")["password"]},
 )
 
-sets = planc.client(  # :112
+# > client sets over redis on port redis {
+sets = planc.client(
     "sets",
     over="redis",
     port="redis",
@@ -254,7 +268,8 @@ sets = planc.client(  # :112
     connect={"password": planc.var("node")["password"]},
 )
 
-replicated_sets = planc.client(  # :121
+# > client replicated_sets over python "planc_libraries.redis_clients:Rep...
+replicated_sets = planc.client(
     "replicated_sets",
     over="python",
     folder="@planc",
@@ -268,7 +283,8 @@ replicated_sets = planc.client(  # :121
     route="any",
 )
 
-sentinel_admin = planc.client(  # :129
+# > client sentinel_admin over redis on port sentinel {
+sentinel_admin = planc.client(
     "sentinel_admin",
     over="redis",
     port="sentinel",
@@ -279,14 +295,20 @@ sentinel_admin = planc.client(  # :129
     connect={"password": planc.var("node")["password"]},
 )
 
-valkey_nodes = planc.cluster("valkey_nodes", planc.nodes(1, valkey))  # :135
+# > cluster valkey_nodes {
+valkey_nodes = planc.cluster(
+    "valkey_nodes",
+    planc.nodes(1, valkey),
+)
 
-sentinel_nodes = planc.cluster(  # :139
+# > cluster sentinel_nodes {
+sentinel_nodes = planc.cluster(
     "sentinel_nodes",
     planc.nodes(3, valkey),
     planc.nodes(3, sentinel, name="s"),
     after_ready=lambda node: planc.sequence(
-        planc.do_wait_until(  # :143
+        # > wait until s1.status.sentinels == 3 and s2.status.sentinels == 3 and ...
+        planc.do_wait_until(
             planc.both(
                 planc.both(
                     planc.status_of(
@@ -308,34 +330,50 @@ sentinel_nodes = planc.cluster(  # :139
     ),
 )
 
-shard_nodes = planc.cluster("shard_nodes", planc.nodes(6, shard))  # :147
+# > cluster shard_nodes {
+shard_nodes = planc.cluster(
+    "shard_nodes",
+    planc.nodes(6, shard),
+)
 
-valkey_load = planc.workload(  # :151
+# > workload valkey_load on valkey_nodes {
+valkey_load = planc.workload(
     "valkey_load",
     on=valkey_nodes,
     client=kv,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
-sentinel_load = planc.workload(  # :159
+# > workload sentinel_load on sentinel_nodes {
+sentinel_load = planc.workload(
     "sentinel_load",
     on=sentinel_nodes,
     client=kv,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
-shard_load = planc.workload(  # :167
+# > workload shard_load on shard_nodes {
+shard_load = planc.workload(
     "shard_load",
     on=shard_nodes,
     client=sharded_kv,
     clients=6,
     think=planc.quantity("20ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )

@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "MariaDB's isolation levels allow only the documented anomalies" {
+PLAN = planc.plan(
     "MariaDB's isolation levels allow only the documented anomalies",
     source="plans/anomalies/mariadb.plan",
     tags=["mariadb", "isolation"],
     severity="medium",
     about="MariaDB's repeatable read reads a snapshot but writes to the newest rows, so it loses updates.",
-    version=3,
+    version=4,
 )
 
 mariadb = planc.library("../_planc/mariadb.py")
 anomalies = planc.library("systems/anomalies.py")
 
-dirty_reads = planc.let(  # :9
+# > let dirty_reads = ["aborted read", "intermediate read", "circular rea...
+dirty_reads = planc.let(
     "dirty_reads",
     [
         "aborted read",
@@ -37,7 +39,8 @@ dirty_reads = planc.let(  # :9
     ],
 )
 
-fresh_reads = planc.let(  # :13
+# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable ...
+fresh_reads = planc.let(
     "fresh_reads",
     [
         "phantom",
@@ -55,7 +58,8 @@ fresh_reads = planc.let(  # :13
     ],
 )
 
-fresh_writes = planc.let(  # :16
+# > let fresh_writes = ["phantom at a delete", "lost update", "read skew ...
+fresh_writes = planc.let(
     "fresh_writes",
     [
         "phantom at a delete",
@@ -69,10 +73,15 @@ fresh_writes = planc.let(  # :16
     ],
 )
 
-db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :19
+# > cluster db {
+db = planc.cluster(
+    "db",
+    planc.nodes(1, mariadb.mariadb),
+)
 
 
-@planc.scenario(  # :23
+# > scenario "{level}" {
+@planc.scenario(
     PLAN,
     planc.text(planc.var("level")),
     clusters=[db],
@@ -84,7 +93,8 @@ db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :19
         mariadb.sessions,
     ],
 )
-@planc.cases(  # :23
+# ^
+@planc.cases(
     ["level", "happens"],
     [
         ("read uncommitted", dirty_reads),
@@ -98,9 +108,6 @@ async def test_scenario(
     level: planc.Expr,
     happens: planc.Expr,
 ) -> None:
-    await s.play(  # :33
-        anomalies.anomalies,
-        mariadb.sessions,
-        at=level,
-        showing=happens,
-    )
+
+    # > play anomalies over sessions at level showing happens
+    await s.play(anomalies.anomalies, mariadb.sessions, at=level, showing=happens)

@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "PostgreSQL's isolation levels allow only the documented anomali...
+PLAN = planc.plan(
     "PostgreSQL's isolation levels allow only the documented anomalies",
     source="plans/anomalies/postgres.plan",
     tags=["postgres", "isolation"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 anomalies = planc.library("systems/anomalies.py")
 
-snapshots = planc.let(  # :8
+# > let snapshots = ["write skew", "write skew by key", "write skew of a ...
+snapshots = planc.let(
     "snapshots",
     [
         "write skew",
@@ -26,7 +28,8 @@ snapshots = planc.let(  # :8
     ],
 )
 
-fresh_reads = planc.let(  # :9
+# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable ...
+fresh_reads = planc.let(
     "fresh_reads",
     [
         "phantom",
@@ -44,15 +47,21 @@ fresh_reads = planc.let(  # :9
     ],
 )
 
-cursors = planc.let(  # :12
+# > let cursors = ["lost update through a cursor", "lost update through a...
+cursors = planc.let(
     "cursors",
     ["lost update through a cursor", "lost update through a cursor that waits"],
 )
 
-db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :14
+# > cluster db {
+db = planc.cluster(
+    "db",
+    planc.nodes(1, postgres.postgres),
+)
 
 
-@planc.scenario(  # :18
+# > scenario "{level}" {
+@planc.scenario(
     PLAN,
     planc.text(planc.var("level")),
     clusters=[db],
@@ -64,7 +73,8 @@ db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :14
         postgres.sessions,
     ],
 )
-@planc.cases(  # :18
+# ^
+@planc.cases(
     ["level", "happens", "with_locks"],
     [
         ("read uncommitted", fresh_reads, cursors),
@@ -79,15 +89,9 @@ async def test_scenario(
     happens: planc.Expr,
     with_locks: planc.Expr,
 ) -> None:
-    await s.play(  # :28
-        anomalies.anomalies,
-        postgres.sessions,
-        at=level,
-        showing=happens,
-    )
-    await s.play(  # :29
-        anomalies.locks,
-        postgres.sessions,
-        at=level,
-        showing=with_locks,
-    )
+
+    # > play anomalies over sessions at level showing happens
+    await s.play(anomalies.anomalies, postgres.sessions, at=level, showing=happens)
+
+    # > play locks over sessions at level showing with_locks
+    await s.play(anomalies.locks, postgres.sessions, at=level, showing=with_locks)

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "beanstalkd delivers every job that it accepted" {
+PLAN = planc.plan(
     "beanstalkd delivers every job that it accepted",
     source="plans/beanstalkd/jobs.plan",
     owner="jobs team",
     tags=["queue", "disk"],
     severity="high",
     about="With -f 0, beanstalkd syncs its log before it responds. With its defaults, a power loss drops the latest jobs.",
-    version=3,
+    version=4,
 )
 
 beanstalkd = planc.library("systems/beanstalkd.py")
 
-work = planc.cluster(  # :10
+# > cluster work {
+work = planc.cluster(
     "work",
     planc.nodes(1, beanstalkd.beanstalkd),
     set={"segment": 4096},
 )
 
-producers = planc.workload(  # :15
+# > workload producers on work {
+producers = planc.workload(
     "producers",
     on=work,
     client=beanstalkd.jobs,
@@ -31,7 +34,8 @@ producers = planc.workload(  # :15
     mix={"enqueue": 1.0},
 )
 
-workers = planc.workload(  # :22
+# > workload workers on work {
+workers = planc.workload(
     "workers",
     on=work,
     client=beanstalkd.jobs,
@@ -40,7 +44,8 @@ workers = planc.workload(  # :22
 )
 
 
-@planc.scenario(  # :28
+# > scenario "jobs survive a server crash and a power loss" {
+@planc.scenario(
     PLAN,
     "jobs survive a server crash and a power loss",
     clusters=[work],
@@ -52,20 +57,34 @@ workers = planc.workload(  # :22
     user_code=[beanstalkd.jobs],
 )
 async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -> None:
-    async with s.run(producers, seconds=4.0) as run:  # :34
-        run.at(  # :35
+
+    # > run producers for 4s {
+    async with s.run(producers, seconds=4.0) as run:
+        # > at 1s crash n1 for 500ms
+        run.at(
             1.0,
             planc.crash(planc.node(work, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.do(planc.lose_unsynced(planc.node(work, "n1")))  # :37
-    await s.do(planc.start(planc.node(work, "n1")))  # :38
-    async with s.run(workers, seconds=4.0):  # :39
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(work, "n1")))
+
+    # > start n1
+    await s.do(planc.start(planc.node(work, "n1")))
+
+    # > run workers for 4s
+    async with s.run(workers, seconds=4.0):
         pass
-    await s.expect(planc.history().is_("at-least-once"))  # :41
-    await s.expect(planc.history().is_("exactly-once"))  # :42
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :45
+# > scenario "a server with a full disk refuses jobs until space is freed" {
+@planc.scenario(
     PLAN,
     "a server with a full disk refuses jobs until space is freed",
     clusters=[work],
@@ -79,11 +98,24 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
 async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(producers, seconds=4.0) as run:  # :51
-        run.at(1.0, planc.fill_disk(planc.node(work, "n1"), seconds=1.0))  # :52
-    await s.expect(planc.node(work, "n1")["running"])  # :54
-    await s.do(planc.lose_unsynced(planc.node(work, "n1")))  # :55
-    await s.do(planc.start(planc.node(work, "n1")))  # :56
-    async with s.run(workers, seconds=4.0):  # :57
+
+    # > run producers for 4s {
+    async with s.run(producers, seconds=4.0) as run:
+        # > at 1s fill disk of n1 for 1s
+        run.at(1.0, planc.fill_disk(planc.node(work, "n1"), seconds=1.0))
+
+    # > expect n1.running
+    await s.expect(planc.node(work, "n1")["running"])
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(work, "n1")))
+
+    # > start n1
+    await s.do(planc.start(planc.node(work, "n1")))
+
+    # > run workers for 4s
+    async with s.run(workers, seconds=4.0):
         pass
-    await s.expect(planc.history().is_("at-least-once"))  # :59
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))

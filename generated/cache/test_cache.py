@@ -4,52 +4,70 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The cache is fast and its counters are correct" {
+PLAN = planc.plan(
     "The cache is fast and its counters are correct",
     source="plans/cache/cache.plan",
     owner="cache team",
     tags=["cache", "measures"],
     severity="low",
-    version=3,
+    version=4,
 )
 
 cache = planc.library("systems/cache.py")
 
-caches = planc.cluster("caches", planc.nodes(1, cache.cache))  # :11
+# > cluster caches {
+caches = planc.cluster(
+    "caches",
+    planc.nodes(1, cache.cache),
+)
 
-steady = planc.workload(  # :15
+# > workload steady on caches {
+steady = planc.workload(
     "steady",
     on=caches,
     client=cache.cached,
     clients=10,
     rate=100.0,
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(50, "latest"),
     values=planc.sized(100, planc.quantity("1KiB")),
 )
 
-patient = planc.workload(  # :25
+# > workload patient on caches {
+patient = planc.workload(
     "patient",
     on=caches,
     client=cache.cached,
     clients=6,
     think=planc.quantity("30ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(50, "latest"),
 )
 
-closed = planc.workload(  # :33
+# > workload closed on caches {
+closed = planc.workload(
     "closed",
     on=caches,
     client=cache.cached,
     clients=4,
     think=planc.quantity("10ms"),
-    mix={"write": 0.5, "read": 0.5},
+    mix={
+        "write": 0.5,
+        "read": 0.5,
+    },
     keys=planc.keys(40, "sequential"),
     operations=400,
 )
 
-counters = planc.workload(  # :42
+# > workload counters on caches {
+counters = planc.workload(
     "counters",
     on=caches,
     client=cache.cached,
@@ -60,7 +78,8 @@ counters = planc.workload(  # :42
 )
 
 
-@planc.scenario(  # :50
+# > scenario "responses are fast, steady and complete" {
+@planc.scenario(
     PLAN,
     "responses are fast, steady and complete",
     clusters=[caches],
@@ -73,9 +92,14 @@ counters = planc.workload(  # :42
     user_code=["checks:every_read_was_written"],
 )
 async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None:
-    async with s.run(steady, seconds=16.0) as run:  # :55
-        run.at(3.0, planc.do_mark("quiet"))  # :56
-        run.at(  # :57
+
+    # > run steady for 16s {
+    async with s.run(steady, seconds=16.0) as run:
+        # > at 3s mark "quiet"
+        run.at(3.0, planc.do_mark("quiet"))
+
+        # > at 4s slow links of n1 by 20ms for 2s
+        run.at(
             4.0,
             planc.slow(
                 planc.links_of(planc.node(caches, "n1")),
@@ -83,57 +107,98 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
                 seconds=2.0,
             ),
         )
-        run.at(15.0, planc.do_mark("end"))  # :58
-    await s.expect(planc.latency("p50") < planc.quantity("10ms"))  # :61
-    await s.expect(  # :62
+
+        # > at 15s mark "end"
+        run.at(15.0, planc.do_mark("end"))
+
+    # > expect p50 latency < 10ms
+    await s.expect(planc.latency("p50") < planc.quantity("10ms"))
+
+    # > expect p99 latency before faults < 10ms
+    await s.expect(
         planc.latency("p99", window=planc.before_faults()) < planc.quantity("10ms"),
     )
-    await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)  # :63
-    await s.expect(  # :64
+
+    # > expect p99.9 latency of read on steady <= 1s
+    await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)
+
+    # > expect mean latency outside faults < 10ms
+    await s.expect(
         planc.latency("mean", window=planc.outside_faults()) < planc.quantity("10ms"),
     )
-    await s.expect(  # :65
+
+    # > expect max latency during faults >= 20ms
+    await s.expect(
         planc.latency("max", window=planc.during_faults()) >= planc.quantity("20ms"),
     )
-    await s.expect(planc.throughput() >= 90.0)  # :66
-    await s.expect(  # :67
+
+    # > expect throughput >= 90/s
+    await s.expect(planc.throughput() >= 90.0)
+
+    # > expect goodput before faults within 20% of 100/s
+    await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
             100.0,
             planc.quantity("20%"),
         ),
     )
-    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :68
-    await s.expect(  # :69
+
+    # > expect error rate < 1%
+    await s.expect(planc.error_rate() < planc.quantity("1%"))
+
+    # > expect availability between "quiet" and "end" >= 99%
+    await s.expect(
         planc.availability(
             window=planc.between_marks("quiet", "end"),
         )
         >= planc.quantity("99%"),
     )
-    await s.expect(planc.downtime() == 0.0)  # :70
-    await s.expect(planc.send_lag() < planc.quantity("5ms"))  # :71
-    await s.expect(  # :72
+
+    # > expect downtime == 0s
+    await s.expect(planc.downtime() == 0.0)
+
+    # > expect send lag < 5ms
+    await s.expect(planc.send_lag() < planc.quantity("5ms"))
+
+    # > expect share of requests per node within 1% of 100%
+    await s.expect(
         planc.near(
             planc.share_of_requests(),
             planc.quantity("100%"),
             planc.quantity("1%"),
         ),
     )
-    await s.expect(planc.history(steady).is_("linearizable", model="key-value"))  # :73
-    await s.expect(planc.history().is_("sequential"))  # :74
-    await s.expect(planc.history().is_("read-your-writes"))  # :75
-    await s.expect(planc.history().is_("monotonic-reads"))  # :76
-    await s.expect(planc.history().is_("monotonic-writes"))  # :77
-    await s.expect(planc.history().is_("writes-follow-reads"))  # :78
-    await s.expect(  # :79
+
+    # > expect history of steady is linearizable as key-value
+    await s.expect(planc.history(steady).is_("linearizable", model="key-value"))
+
+    # > expect history is sequential
+    await s.expect(planc.history().is_("sequential"))
+
+    # > expect history is read-your-writes
+    await s.expect(planc.history().is_("read-your-writes"))
+
+    # > expect history is monotonic-reads
+    await s.expect(planc.history().is_("monotonic-reads"))
+
+    # > expect history is monotonic-writes
+    await s.expect(planc.history().is_("monotonic-writes"))
+
+    # > expect history is writes-follow-reads
+    await s.expect(planc.history().is_("writes-follow-reads"))
+
+    # > expect p50 latency not slower than baseline by 50%
+    await s.expect(
         planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("50%")),
     )
-    await s.expect(  # :80
-        planc.python("checks:every_read_was_written", planc.history()),
-    )
+
+    # > expect python "checks:every_read_was_written"(history)
+    await s.expect(planc.python("checks:every_read_was_written", planc.history()))
 
 
-@planc.scenario(  # :83
+# > scenario "responses are correct and complete, even on a busy host" {
+@planc.scenario(
     PLAN,
     "responses are correct and complete, even on a busy host",
     clusters=[caches],
@@ -144,8 +209,11 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
 async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(patient, seconds=10.0) as run:  # :86
-        run.at(  # :87
+
+    # > run patient for 10s {
+    async with s.run(patient, seconds=10.0) as run:
+        # > at 3s slow links of n1 by 20ms for 3s
+        run.at(
             3.0,
             planc.slow(
                 planc.links_of(planc.node(caches, "n1")),
@@ -153,47 +221,73 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
                 seconds=3.0,
             ),
         )
-        run.at(3.0, planc.do_mark("slow"))  # :88
-        run.at(6.0, planc.do_mark("free"))  # :89
-    await s.expect(  # :92
+
+        # > at 3s mark "slow"
+        run.at(3.0, planc.do_mark("slow"))
+
+        # > at 6s mark "free"
+        run.at(6.0, planc.do_mark("free"))
+
+    # > expect p50 latency during faults >= 20ms
+    await s.expect(
         planc.latency("p50", window=planc.during_faults()) >= planc.quantity("20ms"),
     )
-    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :93
-    await s.expect(  # :94
+
+    # > expect error rate < 1%
+    await s.expect(planc.error_rate() < planc.quantity("1%"))
+
+    # > expect availability between "slow" and "free" >= 99%
+    await s.expect(
         planc.availability(
             window=planc.between_marks("slow", "free"),
         )
         >= planc.quantity("99%"),
     )
-    await s.expect(  # :95
+
+    # > expect share of requests per node within 1% of 100%
+    await s.expect(
         planc.near(
             planc.share_of_requests(),
             planc.quantity("100%"),
             planc.quantity("1%"),
         ),
     )
-    await s.expect(planc.history().is_("linearizable", model="key-value"))  # :96
-    await s.expect(planc.history().is_("read-your-writes"))  # :97
-    await s.expect(planc.history().is_("monotonic-reads"))  # :98
-    await s.expect(  # :99
-        planc.python("checks:every_read_was_written", planc.history()),
-    )
+
+    # > expect history is linearizable as key-value
+    await s.expect(planc.history().is_("linearizable", model="key-value"))
+
+    # > expect history is read-your-writes
+    await s.expect(planc.history().is_("read-your-writes"))
+
+    # > expect history is monotonic-reads
+    await s.expect(planc.history().is_("monotonic-reads"))
+
+    # > expect python "checks:every_read_was_written"(history)
+    await s.expect(planc.python("checks:every_read_was_written", planc.history()))
 
 
-@planc.scenario(  # :102
+# > scenario "a closed-loop workload ends by itself" {
+@planc.scenario(
     PLAN,
     "a closed-loop workload ends by itself",
     clusters=[caches],
     timeout=60.0,
 )
 async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
-    async with s.run(closed):  # :105
+
+    # > run closed
+    async with s.run(closed):
         pass
-    await s.expect(planc.throughput(of="write", on=closed) > 10.0)  # :106
-    await s.expect(planc.history().is_("linearizable"))  # :107
+
+    # > expect throughput of write on closed > 10/s
+    await s.expect(planc.throughput(of="write", on=closed) > 10.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :110
+# > scenario "increments add up" {
+@planc.scenario(
     PLAN,
     "increments add up",
     clusters=[caches],
@@ -202,16 +296,29 @@ async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
     user_code=["checks:twice", cache.pinger],
 )
 async def test_increments_add_up(s: planc.Scenario) -> None:
-    async with s.run(counters, seconds=5.0):  # :114
+
+    # > run counters for 5s
+    async with s.run(counters, seconds=5.0):
         pass
-    await s.expect(planc.history().is_("counter-total"))  # :115
-    doubled = await s.python("checks:twice", 21)  # :116
-    await s.expect(doubled == 42)  # :117
-    pong = await s.call(cache.pinger, "ping")  # :118
-    await s.expect(pong == "+PONG")  # :119
+
+    # > expect history is counter-total
+    await s.expect(planc.history().is_("counter-total"))
+
+    # > let doubled = python "checks:twice"(21)
+    doubled = await s.python("checks:twice", 21)
+
+    # > expect doubled == 42
+    await s.expect(doubled == 42)
+
+    # > let pong = call pinger.ping()
+    pong = await s.call(cache.pinger, "ping")
+
+    # > expect pong == "+PONG"
+    await s.expect(pong == "+PONG")
 
 
-@planc.scenario(  # :122
+# > scenario "a cache that was killed is empty" {
+@planc.scenario(
     PLAN,
     "a cache that was killed is empty",
     clusters=[caches],
@@ -219,21 +326,30 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
     needs=["restart"],
 )
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
-    await s.call(cache.cached, "write", "colour", "green", on=caches)  # :125
-    before = await s.call(cache.cached, "read", "colour", on=caches)  # :126
-    await s.expect(before == "green")  # :127
-    await s.do(planc.restart(planc.node(caches, "n1")))  # :128
-    await s.wait_until(  # :129
+
+    # > call cached.write("colour", "green") on caches
+    await s.call(cache.cached, "write", "colour", "green", on=caches)
+
+    # > let before = call cached.read("colour") on caches
+    before = await s.call(cache.cached, "read", "colour", on=caches)
+
+    # > expect before == "green"
+    await s.expect(before == "green")
+
+    # > restart n1
+    await s.do(planc.restart(planc.node(caches, "n1")))
+
+    # > wait until log(n1) matches "(?s)n1 serves.*n1 serves" within 10s
+    await s.wait_until(
         planc.matches(
             planc.log_of(planc.node(caches, "n1")),
             "(?s)n1 serves.*n1 serves",
         ),
         within=10.0,
     )
-    after = await s.call(  # :130
-        cache.cached,
-        "read",
-        "colour",
-        on=planc.node(caches, "n1"),
-    )
-    await s.expect(after == None)  # :131
+
+    # > let after = call cached.read("colour") on n1
+    after = await s.call(cache.cached, "read", "colour", on=planc.node(caches, "n1"))
+
+    # > expect after == none
+    await s.expect(after == None)

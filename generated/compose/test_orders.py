@@ -4,14 +4,16 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The order service survives the failure of its dependencies"
+PLAN = planc.plan(
     "The order service survives the failure of its dependencies",
     source="plans/compose/orders.plan",
     severity="medium",
-    version=3,
+    version=4,
 )
 
-shop = planc.client(  # :22
+# > client shop over http {
+shop = planc.client(
     "shop",
     over="http",
     operations=[
@@ -44,17 +46,22 @@ shop = planc.client(  # :22
     ],
 )
 
-tables = planc.client(  # :28
+# > client tables over sql "psycopg" {
+tables = planc.client(
     "tables",
     over="sql",
     python="psycopg:connect",
     operations=[
         planc.operation("shipments", [], planc.query("select item from shipments")),
     ],
-    connect={"host": planc.var("node")["ip"], "user": "postgres"},
+    connect={
+        "host": planc.var("node")["ip"],
+        "user": "postgres",
+    },
 )
 
-gateway_service = planc.service(  # :4
+# > extend gateway {
+gateway_service = planc.service(
     "gateway",
     folder="plans/compose",
     compose=planc.compose("gateway", ["plans/compose/compose.yaml"]),
@@ -66,7 +73,8 @@ gateway_service = planc.service(  # :4
     },
 )
 
-api_service = planc.service(  # :10
+# > extend api {
+api_service = planc.service(
     "api",
     folder="plans/compose",
     compose=planc.compose("api", ["plans/compose/compose.yaml"]),
@@ -86,36 +94,49 @@ api_service = planc.service(  # :10
     },
 )
 
-migrate_service = planc.service(  # :2
+# > use "compose.yaml"
+migrate_service = planc.service(
     "migrate",
     folder="plans/compose",
     compose=planc.compose("migrate", ["plans/compose/compose.yaml"]),
     job=planc.job(),
 )
 
-db_service = planc.service(  # :2
+# ^
+db_service = planc.service(
     "db",
     folder="plans/compose",
     compose=planc.compose("db", ["plans/compose/compose.yaml"]),
 )
 
-db = planc.cluster("db", planc.nodes(1, db_service, name="db"))  # :2
+# ^
+db = planc.cluster(
+    "db",
+    planc.nodes(1, db_service, name="db"),
+)
 
-migrate = planc.cluster(  # :2
+# ^
+migrate = planc.cluster(
     "migrate",
     planc.nodes(1, migrate_service, name="migrate"),
     depends=[planc.depends_on("db", "ready")],
 )
 
-cache_service = planc.service(  # :2
+# ^
+cache_service = planc.service(
     "cache",
     folder="plans/compose",
     compose=planc.compose("cache", ["plans/compose/compose.yaml"]),
 )
 
-cache = planc.cluster("cache", planc.nodes(1, cache_service, name="cache"))  # :2
+# ^
+cache = planc.cluster(
+    "cache",
+    planc.nodes(1, cache_service, name="cache"),
+)
 
-api = planc.cluster(  # :10
+# > extend api {
+api = planc.cluster(
     "api",
     planc.nodes(2, api_service, name="api"),
     depends=[
@@ -124,13 +145,15 @@ api = planc.cluster(  # :10
     ],
 )
 
-gateway = planc.cluster(  # :4
+# > extend gateway {
+gateway = planc.cluster(
     "gateway",
     planc.nodes(1, gateway_service, name="gateway"),
     depends=[planc.depends_on("api", "ready")],
 )
 
-orders = planc.workload(  # :33
+# > workload orders on gateway {
+orders = planc.workload(
     "orders",
     on=gateway,
     client=shop,
@@ -139,23 +162,29 @@ orders = planc.workload(  # :33
     mix={"place": 1.0},
 )
 
-prices = planc.workload(  # :40
+# > workload prices on gateway {
+prices = planc.workload(
     "prices",
     on=gateway,
     client=shop,
     clients=12,
     think=planc.quantity("200ms"),
-    mix={"read": 0.8, "write": 0.2},
+    mix={
+        "read": 0.8,
+        "write": 0.2,
+    },
     keys=planc.keys(6, "uniform"),
 )
 
-worker_service = planc.service(  # :2
+# > use "compose.yaml"
+worker_service = planc.service(
     "worker",
     folder="plans/compose",
     compose=planc.compose("worker", ["plans/compose/compose.yaml"]),
 )
 
-worker = planc.cluster(  # :2
+# ^
+worker = planc.cluster(
     "worker",
     planc.nodes(1, worker_service, name="worker"),
     depends=[
@@ -165,7 +194,8 @@ worker = planc.cluster(  # :2
 )
 
 
-@planc.scenario(  # :48
+# > scenario "each order is shipped once, and prices are current" {
+@planc.scenario(
     PLAN,
     "each order is shipped once, and prices are current",
     clusters=[db, migrate, cache, api, gateway, worker],
@@ -177,15 +207,23 @@ worker = planc.cluster(  # :2
 async def test_each_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(orders, prices, seconds=10.0) as run:  # :51
-        run.at(  # :52
-            3.0,
-            planc.partition(api, planc.node(cache, "cache"), seconds=3.0),
-        )
-        run.at(7.0, planc.pause(planc.node(db, "db"), seconds=2.0))  # :53
-    await s.do(planc.restart(planc.node(db, "db")))  # :55
-    await s.eventually(planc.is_ready(api), within=20.0)  # :56
-    await s.expect(  # :57
+
+    # > run orders, prices for 10s {
+    async with s.run(orders, prices, seconds=10.0) as run:
+        # > at 3s partition api | cache for 3s
+        run.at(3.0, planc.partition(api, planc.node(cache, "cache"), seconds=3.0))
+
+        # > at 7s pause db for 2s
+        run.at(7.0, planc.pause(planc.node(db, "db"), seconds=2.0))
+
+    # > restart db
+    await s.do(planc.restart(planc.node(db, "db")))
+
+    # > eventually within 20s ready(api)
+    await s.eventually(planc.is_ready(api), within=20.0)
+
+    # > expect every acknowledged shop.place appears exactly once in call tab...
+    await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
             "exactly once",
@@ -194,4 +232,6 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
             within=10.0,
         ),
     )
-    await s.expect(planc.history(prices).is_("linearizable"))  # :58
+
+    # > expect history of prices is linearizable
+    await s.expect(planc.history(prices).is_("linearizable"))

@@ -5,22 +5,26 @@
 import planc_runtime.api as planc
 
 
-def rolling_chaos(target: planc.Expr) -> planc.Action:  # :5
-    return planc.fault(  # :5
+# > fault rolling_chaos(target) {
+def rolling_chaos(target: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "rolling_chaos",
-        planc.repeat_every(  # :6
+        # > repeat every 2s..4s {
+        planc.repeat_every(
             planc.between(2.0, 4.0),
-            planc.pick(  # :7
+            # > pick one {
+            planc.pick(
                 1,
-                planc.weight(  # :8
-                    3,
-                    planc.crash(planc.any_of(1, target), seconds=2.0),
-                ),
-                planc.weight(  # :9
+                # > weight 3 crash any 1 of target for 2s
+                planc.weight(3, planc.crash(planc.any_of(1, target), seconds=2.0)),
+                # > weight 4 partition leader(target) | others for 2s
+                planc.weight(
                     4,
                     planc.partition(planc.leader(target), planc.others(), seconds=2.0),
                 ),
-                planc.weight(  # :10
+                # > weight 2 partition minority(target) | others for 2s
+                planc.weight(
                     2,
                     planc.partition(
                         planc.minority(target),
@@ -28,19 +32,14 @@ def rolling_chaos(target: planc.Expr) -> planc.Action:  # :5
                         seconds=2.0,
                     ),
                 ),
-                planc.weight(  # :11
-                    2,
-                    planc.isolate(planc.any_of(1, target), seconds=2.0),
-                ),
-                planc.weight(  # :12
-                    1,
-                    planc.crash(planc.minority(target), seconds=1.0),
-                ),
-                planc.weight(  # :13
-                    1,
-                    planc.pause(planc.any_of(1, target), seconds=1.0),
-                ),
-                planc.weight(  # :14
+                # > weight 2 isolate any 1 of target for 2s
+                planc.weight(2, planc.isolate(planc.any_of(1, target), seconds=2.0)),
+                # > weight 1 crash minority(target) for 1s
+                planc.weight(1, planc.crash(planc.minority(target), seconds=1.0)),
+                # > weight 1 pause any 1 of target for 1s
+                planc.weight(1, planc.pause(planc.any_of(1, target), seconds=1.0)),
+                # > weight 1 slow links of any 2 of target by 60ms +/- 20ms for 2s
+                planc.weight(
                     1,
                     planc.slow(
                         planc.links_of(planc.any_of(2, target)),
@@ -49,11 +48,10 @@ def rolling_chaos(target: planc.Expr) -> planc.Action:  # :5
                         seconds=2.0,
                     ),
                 ),
-                planc.weight(  # :15
-                    1,
-                    planc.skew(planc.any_of(1, target), 10.0, seconds=3.0),
-                ),
-                planc.weight(  # :16
+                # > weight 1 skew any 1 of target by 10s for 3s
+                planc.weight(1, planc.skew(planc.any_of(1, target), 10.0, seconds=3.0)),
+                # > weight 1 drop 10% on links of any 2 of target for 2s
+                planc.weight(
                     1,
                     planc.drop(
                         planc.links_of(planc.any_of(2, target)),

@@ -4,47 +4,63 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Nodes catch up after downtime" {
+PLAN = planc.plan(
     "Nodes catch up after downtime",
     source="plans/consensus/catching_up.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-compacting = planc.cluster(  # :13
+# > cluster compacting {
+compacting = planc.cluster(
     "compacting",
     planc.nodes(5, raft.raft_kv),
     set={"snapshot_every": 50},
 )
 
-registers = planc.workload(  # :18
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.4, "write": 0.5, "cas": 0.1},
+    mix={
+        "read": 0.4,
+        "write": 0.5,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-updates = planc.workload(  # :26
+# > workload updates on compacting {
+updates = planc.workload(
     "updates",
     on=compacting,
     client=raft.kv,
     clients=8,
     rate=50.0,
-    mix={"read": 0.3, "write": 0.7},
+    mix={
+        "read": 0.3,
+        "write": 0.7,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :34
+# > scenario "a follower that was down catches up from the log" {
+@planc.scenario(
     PLAN,
     "a follower that was down catches up from the log",
     clusters=[store],
@@ -56,31 +72,49 @@ updates = planc.workload(  # :26
 async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :40
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :41
-    away = s.let("away", planc.any_of(1, planc.followers(store)))  # :42
-    async with s.run(registers, seconds=12.0) as run:  # :43
-        run.at(2.0, planc.crash(away, seconds=5.0))  # :44
-        run.at(4.0, planc.crash(planc.leader(store), seconds=1.0))  # :45
-    await s.expect(  # :48
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > let away = any 1 of followers(store)
+    away = s.let("away", planc.any_of(1, planc.followers(store)))
+
+    # > run registers for 12s {
+    async with s.run(registers, seconds=12.0) as run:
+        # > at 2s crash away for 5s
+        run.at(2.0, planc.crash(away, seconds=5.0))
+
+        # > at 4s crash leader(store) for 1s
+        run.at(4.0, planc.crash(planc.leader(store), seconds=1.0))
+
+    # > expect max(nodes(store).status.snapshot_index) == 0
+    await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) == 0,
     )
-    await s.eventually(  # :49
+
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :50
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :53
+# > scenario "a follower that was down catches up from a snapshot" {
+@planc.scenario(
     PLAN,
     "a follower that was down catches up from a snapshot",
     clusters=[compacting],
@@ -92,7 +126,9 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
 async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :58
+
+    # > never same(nodes(compacting).status.applied) and not same(nodes(compa...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
             planc.negate(
@@ -100,21 +136,41 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
             ),
         ),
     )
-    await s.wait_until(planc.count(planc.leaders(compacting)) == 1, within=5.0)  # :59
-    away = s.let("away", planc.any_of(1, planc.followers(compacting)))  # :60
-    await s.do(planc.crash(away))  # :61
-    async with s.run(updates, seconds=6.0):  # :62
+
+    # > wait until count(leaders(compacting)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(compacting)) == 1, within=5.0)
+
+    # > let away = any 1 of followers(compacting)
+    away = s.let("away", planc.any_of(1, planc.followers(compacting)))
+
+    # > crash away
+    await s.do(planc.crash(away))
+
+    # > run updates for 6s
+    async with s.run(updates, seconds=6.0):
         pass
-    await s.do(planc.start(away))  # :63
-    async with s.run(updates, seconds=6.0):  # :64
+
+    # > start away
+    await s.do(planc.start(away))
+
+    # > run updates for 6s
+    async with s.run(updates, seconds=6.0):
         pass
-    await s.expect(planc.status_of(away)["snapshot_index"] > 50)  # :66
-    await s.eventually(  # :67
+
+    # > expect away.status.snapshot_index > 50
+    await s.expect(planc.status_of(away)["snapshot_index"] > 50)
+
+    # > eventually within 5s same(nodes(compacting).status.applied) and same(...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(compacting))["digest"]),
         ),
         within=5.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :68
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :69
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

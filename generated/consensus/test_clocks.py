@@ -4,31 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Clock faults break no guarantee" {
+PLAN = planc.plan(
     "Clock faults break no guarantee",
     source="plans/consensus/clocks.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=10,
     rate=50.0,
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :21
+# > scenario "clocks that jump and run fast break no guarantee" {
+@planc.scenario(
     PLAN,
     "clocks that jump and run fast break no guarantee",
     clusters=[store],
@@ -40,19 +51,35 @@ registers = planc.workload(  # :13
 async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
-    async with s.run(registers, seconds=30.0) as run:  # :27
-        run.at(3.0, planc.skew(planc.any_of(2, store), 5.0, seconds=5.0))  # :28
-        run.at(10.0, planc.jump(planc.leader(store), -10.0, seconds=6.0))  # :29
-        run.at(  # :30
-            11.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )
-        run.at(  # :31
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 30s {
+    async with s.run(registers, seconds=30.0) as run:
+        # > at 3s skew any 2 of store by 5s for 5s
+        run.at(3.0, planc.skew(planc.any_of(2, store), 5.0, seconds=5.0))
+
+        # > at 10s jump leader(store) by -10s for 6s
+        run.at(10.0, planc.jump(planc.leader(store), -10.0, seconds=6.0))
+
+        # > at 11s partition leader(store) | others for 4s
+        run.at(11.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+
+        # > at 20s drift any 2 of store by 2% for 5s
+        run.at(
             20.0,
             planc.drift(planc.any_of(2, store), planc.quantity("2%"), seconds=5.0),
         )
-        run.at(21.0, planc.skew(planc.leader(store), -5.0, seconds=5.0))  # :32
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :33
-    await s.expect(planc.history().is_("linearizable"))  # :36
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :37
+
+        # > at 21s skew leader(store) by -5s for 5s
+        run.at(21.0, planc.skew(planc.leader(store), -5.0, seconds=5.0))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,31 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A fully or one-way partitioned leader does no harm" {
+PLAN = planc.plan(
     "A fully or one-way partitioned leader does no harm",
     source="plans/consensus/cut_off_leaders.plan",
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :21
+# > scenario "an isolated leader acknowledges no write and serves no read" {
+@planc.scenario(
     PLAN,
     "an isolated leader acknowledges no write and serves no read",
     clusters=[store],
@@ -40,23 +51,33 @@ registers = planc.workload(  # :13
 async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
-    async with s.run(registers, seconds=15.0) as run:  # :27
-        run.at(  # :28
-            4.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )
-        run.at(  # :29
-            10.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :30
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :33
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 15s {
+    async with s.run(registers, seconds=15.0) as run:
+        # > at 4s partition leader(store) | others for 3s
+        run.at(4.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+
+        # > at 10s partition leader(store) | others for 3s
+        run.at(10.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :38
+# > scenario "one-way and partial partitions neither stop nor split the s...
+@planc.scenario(
     PLAN,
     "one-way and partial partitions neither stop nor split the store",
     clusters=[store],
@@ -68,23 +89,41 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
 async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
-    async with s.run(registers, seconds=30.0) as run:  # :44
-        run.at(  # :45
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 30s {
+    async with s.run(registers, seconds=30.0) as run:
+        # > at 3s partition leader(store) -> others for 4s
+        run.at(
             3.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
         )
-        run.at(  # :46
+
+        # > at 11s partition others -> leader(store) for 4s
+        run.at(
             11.0,
             planc.partition_one_way(planc.others(), planc.leader(store), seconds=4.0),
         )
-        run.at(  # :47
-            19.0,
-            planc.bridge(planc.any_of(1, planc.followers(store)), seconds=5.0),
-        )
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :48
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)  # :51
-    await s.expect(planc.history().is_("linearizable"))  # :52
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :53
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :54
-    await s.expect(planc.recovery() < 5.0)  # :55
+
+        # > at 19s bridge through any 1 of followers(store) for 5s
+        run.at(19.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=5.0))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 3s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 60%
+    await s.expect(planc.availability() >= planc.quantity("60%"))
+
+    # > expect recovery after each fault < 5s
+    await s.expect(planc.recovery() < 5.0)

@@ -4,35 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Acknowledged writes survive a power loss" {
+PLAN = planc.plan(
     "Acknowledged writes survive a power loss",
     source="plans/consensus/durability.plan",
     owner="consensus team",
     tags=["consensus", "disk"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :9
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, raft.raft_kv),
     set={"snapshot_every": 60},
 )
 
-writers = planc.workload(  # :14
+# > workload writers on store {
+writers = planc.workload(
     "writers",
     on=store,
     client=raft.kv,
     clients=6,
     rate=60.0,
-    mix={"read": 0.3, "write": 0.7},
+    mix={
+        "read": 0.3,
+        "write": 0.7,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "all nodes lose power at once" {
+@planc.scenario(
     PLAN,
     "all nodes lose power at once",
     clusters=[store],
@@ -42,19 +49,35 @@ writers = planc.workload(  # :14
     needs=["lose_unsynced", "start"],
 )
 async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
-    async with s.run(writers, seconds=4.0):  # :27
+
+    # > run writers for 4s
+    async with s.run(writers, seconds=4.0):
         pass
-    for round_ in await s.each([1, 2, 3]):  # :28
-        await s.do(planc.lose_unsynced(planc.all_of(store)))  # :29
-        await s.do(planc.start(planc.all_of(store)))  # :30
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :31
-        async with s.run(writers, seconds=3.0):  # :32
+
+    # > for round in [1, 2, 3] {
+    for round_ in await s.each([1, 2, 3]):
+        # > lose unsynced writes of all of store
+        await s.do(planc.lose_unsynced(planc.all_of(store)))
+
+        # > start all of store
+        await s.do(planc.start(planc.all_of(store)))
+
+        # > wait until count(leaders(store)) == 1 within 5s
+        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+        # > run writers for 3s
+        async with s.run(writers, seconds=3.0):
             pass
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
-    await s.expect(planc.history().is_("linearizable"))  # :36
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :39
+# > scenario "a node whose disk fails stops, and the others continue" {
+@planc.scenario(
     PLAN,
     "a node whose disk fails stops, and the others continue",
     clusters=[store],
@@ -66,12 +89,29 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
 async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :44
-    bad = s.let("bad", planc.first(planc.followers(store)))  # :45
-    async with s.run(writers, seconds=10.0) as run:  # :46
-        run.at(3.0, planc.fail_fsync(bad, seconds=3.0))  # :47
-        run.at(4.0, planc.do_expect(planc.negate(bad["running"])))  # :48
-        run.at(7.0, planc.start(bad))  # :49
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :52
-    await s.expect(planc.history().is_("linearizable"))  # :53
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :54
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > let bad = first(followers(store))
+    bad = s.let("bad", planc.first(planc.followers(store)))
+
+    # > run writers for 10s {
+    async with s.run(writers, seconds=10.0) as run:
+        # > at 3s fail fsync of bad for 3s
+        run.at(3.0, planc.fail_fsync(bad, seconds=3.0))
+
+        # > at 4s expect not bad.running
+        run.at(4.0, planc.do_expect(planc.negate(bad["running"])))
+
+        # > at 7s start bad
+        run.at(7.0, planc.start(bad))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability >= 90%
+    await s.expect(planc.availability() >= planc.quantity("90%"))

@@ -4,48 +4,66 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "No term has two leaders" {
+PLAN = planc.plan(
     "No term has two leaders",
     source="plans/consensus/elections.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-def restless_elections(target: planc.Expr) -> planc.Action:  # :22
-    return planc.fault(  # :22
+# > fault restless_elections(target) {
+def restless_elections(target: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "restless_elections",
-        planc.slow(  # :23
+        # > slow links of all of target by 70ms +/- 50ms
+        planc.slow(
             planc.links_of(planc.all_of(target)),
             planc.quantity("70ms"),
             jitter=planc.quantity("50ms"),
         ),
-        planc.repeat_every(  # :24
+        # > repeat every 700ms..1200ms {
+        planc.repeat_every(
             planc.between(planc.quantity("700ms"), planc.quantity("1200ms")),
-            planc.pick(  # :25
+            # > pick one {
+            planc.pick(
                 1,
-                planc.weight(  # :26
+                # > weight 3 crash leader(store) for 100ms
+                planc.weight(
                     3,
                     planc.crash(planc.leader(store), seconds=planc.quantity("100ms")),
                 ),
-                planc.weight(2, planc.restart(planc.any_of(2, target))),  # :27
-                planc.weight(  # :28
+                # > weight 2 restart any 2 of target
+                planc.weight(2, planc.restart(planc.any_of(2, target))),
+                # > weight 1 partition minority(target) | others for 600ms
+                planc.weight(
                     1,
                     planc.partition(
                         planc.minority(target),
@@ -58,7 +76,8 @@ def restless_elections(target: planc.Expr) -> planc.Action:  # :22
     )
 
 
-@planc.scenario(  # :33
+# > scenario "no term has two leaders under random faults" {
+@planc.scenario(
     PLAN,
     "no term has two leaders under random faults",
     clusters=[store],
@@ -68,8 +87,17 @@ def restless_elections(target: planc.Expr) -> planc.Action:  # :22
     needs=["crash", "partition", "restart", "slow"],
 )
 async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=24.0) as run:  # :38
-        run.do(restless_elections(store))  # :39
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :40
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
-    await s.expect(planc.history().is_("linearizable"))  # :44
+
+    # > run registers for 24s {
+    async with s.run(registers, seconds=24.0) as run:
+        # > restless_elections(store)
+        run.do(restless_elections(store))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))

@@ -4,53 +4,73 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A failed leader is replaced quickly" {
+PLAN = planc.plan(
     "A failed leader is replaced quickly",
     source="plans/consensus/failover.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-def late_crash(target: planc.Expr) -> planc.Action:  # :29
-    return planc.fault(  # :29
+# > fault late_crash(target) {
+def late_crash(target: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "late_crash",
-        planc.do_wait(planc.quantity("200ms")),  # :30
-        planc.crash(target, seconds=1.0),  # :31
+        # > wait 200ms
+        planc.do_wait(planc.quantity("200ms")),
+        # > crash target for 1s
+        planc.crash(target, seconds=1.0),
     )
 
 
-def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:  # :22
-    return planc.fault(  # :22
+# > fault cut_off_in_mid_sentence(target) {
+def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "cut_off_in_mid_sentence",
-        planc.together(  # :23
-            planc.partition_one_way(  # :24
+        # > together {
+        planc.together(
+            # > partition target -> others for 300ms
+            planc.partition_one_way(
                 target,
                 planc.others(),
                 seconds=planc.quantity("300ms"),
             ),
-            late_crash(target),  # :25
+            # > late_crash(target)
+            late_crash(target),
         ),
     )
 
 
-@planc.scenario(  # :34
+# > scenario "a killed leader is replaced, and writes succeed again, with...
+@planc.scenario(
     PLAN,
     "a killed leader is replaced, and writes succeed again, within 5 s",
     clusters=[store],
@@ -62,18 +82,36 @@ def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:  # :22
 async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(registers, seconds=18.0) as run:  # :39
-        run.at(4.0, cut_off_in_mid_sentence(planc.leader(store)))  # :40
-        run.at(7.0, planc.crash(planc.leader(store), seconds=3.0))  # :41
-        run.at(12.0, cut_off_in_mid_sentence(planc.leader(store)))  # :42
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :43
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :46
-    await s.expect(planc.history().is_("linearizable"))  # :47
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :48
-    await s.expect(planc.recovery() < 5.0)  # :49
+
+    # > run registers for 18s {
+    async with s.run(registers, seconds=18.0) as run:
+        # > at 4s cut_off_in_mid_sentence(leader(store))
+        run.at(4.0, cut_off_in_mid_sentence(planc.leader(store)))
+
+        # > at 7s crash leader(store) for 3s
+        run.at(7.0, planc.crash(planc.leader(store), seconds=3.0))
+
+        # > at 12s cut_off_in_mid_sentence(leader(store))
+        run.at(12.0, cut_off_in_mid_sentence(planc.leader(store)))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect recovery after each fault < 5s
+    await s.expect(planc.recovery() < 5.0)
 
 
-@planc.scenario(  # :52
+# > scenario "leaders are killed repeatedly under load" {
+@planc.scenario(
     PLAN,
     "leaders are killed repeatedly under load",
     clusters=[store],
@@ -83,21 +121,36 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     needs=["crash", "partition_one_way"],
 )
 async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=planc.quantity("23900ms")) as run:  # :57
-        run.do(  # :58
+
+    # > run registers for 23900ms {
+    async with s.run(registers, seconds=planc.quantity("23900ms")) as run:
+        # > repeat every 3s {
+        run.do(
             planc.repeat_every(
                 3.0,
-                cut_off_in_mid_sentence(planc.leader(store)),  # :59
+                # > cut_off_in_mid_sentence(leader(store))
+                cut_off_in_mid_sentence(planc.leader(store)),
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :63
-    await s.expect(planc.history().is_("linearizable"))  # :64
-    await s.expect(planc.error_rate() < planc.quantity("10%"))  # :65
-    await s.expect(planc.recovery() < 3.0)  # :66
-    await s.expect(planc.availability() >= planc.quantity("80%"))  # :67
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect error rate < 10%
+    await s.expect(planc.error_rate() < planc.quantity("10%"))
+
+    # > expect recovery after each fault < 3s
+    await s.expect(planc.recovery() < 3.0)
+
+    # > expect availability >= 80%
+    await s.expect(planc.availability() >= planc.quantity("80%"))
 
 
-@planc.scenario(  # :70
+# > scenario "a new leader serves no read before it knows what is committ...
+@planc.scenario(
     PLAN,
     "a new leader serves no read before it knows what is committed",
     clusters=[store],
@@ -109,17 +162,32 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
 async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
     s: planc.Scenario,
 ) -> None:
-    for round_ in await s.each([1, 2, 3]):  # :75
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :76
-        await s.call(  # :77
+
+    # > for round in [1, 2, 3] {
+    for round_ in await s.each([1, 2, 3]):
+        # > wait until count(leaders(store)) == 1 within 5s
+        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+        # > call kv.write("colour", "shade {round}") on leader(store)
+        await s.call(
             raft.kv,
             "write",
             "colour",
             planc.text("shade ", round_),
             on=planc.leader(store),
         )
-        await s.do(planc.crash(planc.leader(store)))  # :79
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :80
-        seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))  # :81
-        await s.expect(seen == planc.text("shade ", round_))  # :82
-        await s.do(planc.start(planc.all_of(store)))  # :83
+
+        # > crash leader(store)
+        await s.do(planc.crash(planc.leader(store)))
+
+        # > wait until count(leaders(store)) == 1 within 5s
+        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+        # > let seen = call kv.read("colour") on leader(store)
+        seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))
+
+        # > expect seen == "shade {round}"
+        await s.expect(seen == planc.text("shade ", round_))
+
+        # > start all of store
+        await s.do(planc.start(planc.all_of(store)))

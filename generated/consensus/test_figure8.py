@@ -4,25 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :3
+# > plan "Entries of earlier terms are not committed by counting replicas" {
+PLAN = planc.plan(
     "Entries of earlier terms are not committed by counting replicas",
     source="plans/consensus/figure8.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :11
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(5, raft.raft_kv),
-    set={"batch": 1, "election_timeout": 3.0, "heartbeat": 1.0},
+    set={
+        "batch": 1,
+        "election_timeout": 3.0,
+        "heartbeat": 1.0,
+    },
 )
 
 
-@planc.scenario(  # :18
+# > scenario "an old entry on a majority may still be replaced" {
+@planc.scenario(
     PLAN,
     "an old entry on a majority may still be replaced",
     clusters=[store],
@@ -35,13 +42,17 @@ store = planc.cluster(  # :11
 async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :26
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.do(  # :29
+
+    # > partition n2 | n3 | n4 | n5
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.node(store, "n3"),
@@ -49,18 +60,27 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
             planc.node(store, "n5"),
         ),
     )
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :30
-    await s.do(planc.heal())  # :31
-    await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))  # :32
-    await s.wait_until(  # :33
+
+    # > wait until n1.role == "leader" within 60s
+    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > call kv.write("colour", "green") on n1
+    await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
+
+    # > wait until same(nodes(store).status.applied) within 4s
+    await s.wait_until(
         planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
         within=4.0,
     )
-    before = s.let(  # :34
-        "before",
-        planc.status_of(planc.node(store, "n1"))["last_index"],
-    )
-    await s.do(  # :37
+
+    # > let before = n1.status.last_index
+    before = s.let("before", planc.status_of(planc.node(store, "n1"))["last_index"])
+
+    # > partition n1, n2 | n3, n4, n5
+    await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(
@@ -70,58 +90,100 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
             ),
         ),
     )
-    refused = await s.http(  # :38
+
+    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "red...
+    refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
     )
-    await s.expect(refused["status"] == 503)  # :39
-    await s.expect(  # :40
-        planc.status_of(planc.node(store, "n2"))["last_index"] > before,
-    )
-    await s.do(planc.crash(planc.node(store, "n1")))  # :41
-    await s.do(planc.partition(planc.node(store, "n3"), planc.node(store, "n4")))  # :44
-    await s.do(  # :45
+
+    # > expect refused.status == 503
+    await s.expect(refused["status"] == 503)
+
+    # > expect n2.status.last_index > before
+    await s.expect(planc.status_of(planc.node(store, "n2"))["last_index"] > before)
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > partition n3 | n4
+    await s.do(planc.partition(planc.node(store, "n3"), planc.node(store, "n4")))
+
+    # > slow links n5 -> n3 by 200ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n3")),
             planc.quantity("200ms"),
         ),
     )
-    await s.do(  # :46
+
+    # > slow links n5 -> n4 by 200ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n4")),
             planc.quantity("200ms"),
         ),
     )
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)  # :47
-    await s.do(planc.isolate(planc.node(store, "n5")))  # :48
-    await s.do(planc.crash(planc.node(store, "n5")))  # :49
-    await s.do(planc.heal(planc.node(store, "n2")))  # :52
-    await s.do(  # :53
+
+    # > wait until n5.role == "leader" within 60s
+    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)
+
+    # > isolate n5
+    await s.do(planc.isolate(planc.node(store, "n5")))
+
+    # > crash n5
+    await s.do(planc.crash(planc.node(store, "n5")))
+
+    # > heal n2
+    await s.do(planc.heal(planc.node(store, "n2")))
+
+    # > partition n2 | n3, n4
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.group(planc.node(store, "n3"), planc.node(store, "n4")),
         ),
     )
-    await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n4")))  # :54
-    await s.do(  # :55
+
+    # > partition n1 | n4
+    await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n4")))
+
+    # > slow links n1 -> n3 by 450ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n3")),
             planc.quantity("450ms"),
         ),
     )
-    await s.do(planc.start(planc.node(store, "n1")))  # :56
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :57
-    await s.wait_until(  # :58
+
+    # > start n1
+    await s.do(planc.start(planc.node(store, "n1")))
+
+    # > wait until n1.role == "leader" within 60s
+    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+
+    # > wait until n3.status.last_index > before within 5s
+    await s.wait_until(
         planc.status_of(planc.node(store, "n3"))["last_index"] > before,
         within=5.0,
     )
-    await s.wait(planc.quantity("200ms"))  # :59
-    await s.do(planc.isolate(planc.node(store, "n1")))  # :60
-    await s.do(planc.crash(planc.node(store, "n1")))  # :61
-    await s.do(planc.heal(planc.node(store, "n5")))  # :64
-    await s.do(  # :65
+
+    # > wait 200ms
+    await s.wait(planc.quantity("200ms"))
+
+    # > isolate n1
+    await s.do(planc.isolate(planc.node(store, "n1")))
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > heal n5
+    await s.do(planc.heal(planc.node(store, "n5")))
+
+    # > partition n2 | n3, n4, n5
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -131,9 +193,15 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
             ),
         ),
     )
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)  # :66
-    await s.do(planc.heal())  # :67
-    await s.eventually(  # :68
+
+    # > wait until n5.role == "leader" within 60s
+    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),

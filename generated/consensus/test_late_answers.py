@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :3
+# > plan "A response counts only in the term of its request" {
+PLAN = planc.plan(
     "A response counts only in the term of its request",
     source="plans/consensus/late_answers.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :12
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(5, raft.raft_kv),
     set={
@@ -26,7 +28,8 @@ store = planc.cluster(  # :12
 )
 
 
-@planc.scenario(  # :19
+# > scenario "a re-elected leader ignores acknowledgements from its earli...
+@planc.scenario(
     PLAN,
     "a re-elected leader ignores acknowledgements from its earlier term",
     clusters=[store],
@@ -38,13 +41,17 @@ store = planc.cluster(  # :12
 async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :24
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.do(  # :27
+
+    # > partition n2 | n3 | n4 | n5
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.node(store, "n3"),
@@ -52,14 +59,24 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             planc.node(store, "n5"),
         ),
     )
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)  # :28
-    await s.do(planc.heal())  # :29
-    await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))  # :30
-    await s.wait_until(  # :31
+
+    # > wait until n1.role == "leader" within 60s
+    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > call kv.write("colour", "green") on n1
+    await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
+
+    # > wait until min(nodes(store).status.applied) == 2 within 4s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(store))["applied"]) == 2,
         within=4.0,
     )
-    await s.do(  # :34
+
+    # > partition n1, n2 | n3, n4, n5
+    await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(
@@ -69,30 +86,47 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             ),
         ),
     )
-    await s.do(  # :35
+
+    # > slow links n2 -> n1 by 500ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n2"), planc.node(store, "n1")),
             planc.quantity("500ms"),
         ),
     )
-    for entry in await s.each([1, 2, 3]):  # :36
-        unanswered = await s.http(  # :37
+
+    # > for entry in [1, 2, 3] {
+    for entry in await s.each([1, 2, 3]):
+        # > let unanswered = http PUT "{url(n1, http)}/kv/colour" json { value: "...
+        unanswered = await s.http(
             "PUT",
             planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
             json=planc.record({"value": planc.text("red ", entry)}),
             timeout=3.0,
         )
-        await s.expect(unanswered["status"] == 503)  # :38
-    await s.wait_until(  # :40
+
+        # > expect unanswered.status == 503
+        await s.expect(unanswered["status"] == 503)
+
+    # > wait until n2.status.last_index == 5 within 3s
+    await s.wait_until(
         planc.status_of(planc.node(store, "n2"))["last_index"] == 5,
         within=3.0,
     )
-    await s.do(  # :41
+
+    # > partition n2 -> n1
+    await s.do(
         planc.partition_one_way(planc.node(store, "n2"), planc.node(store, "n1")),
     )
-    await s.do(planc.partition(planc.node(store, "n4"), planc.node(store, "n5")))  # :44
-    await s.wait_until(planc.node(store, "n3")["role"] == "leader", within=20.0)  # :45
-    await s.do(  # :46
+
+    # > partition n4 | n5
+    await s.do(planc.partition(planc.node(store, "n4"), planc.node(store, "n5")))
+
+    # > wait until n3.role == "leader" within 20s
+    await s.wait_until(planc.node(store, "n3")["role"] == "leader", within=20.0)
+
+    # > partition n2 | n3, n4, n5
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -102,26 +136,44 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             ),
         ),
     )
-    await s.do(planc.heal(planc.node(store, "n1")))  # :47
-    await s.wait_until(  # :48
+
+    # > heal n1
+    await s.do(planc.heal(planc.node(store, "n1")))
+
+    # > wait until n1.status.last_index == 3 within 3s
+    await s.wait_until(
         planc.status_of(planc.node(store, "n1"))["last_index"] == 3,
         within=3.0,
     )
-    await s.do(planc.crash(planc.node(store, "n3")))  # :49
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=20.0)  # :52
-    await s.wait_until(  # :53
+
+    # > crash n3
+    await s.do(planc.crash(planc.node(store, "n3")))
+
+    # > wait until n1.role == "leader" within 20s
+    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=20.0)
+
+    # > wait until n4.status.last_index == 4 and n5.status.last_index == 4 wi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "n4"))["last_index"] == 4,
             planc.status_of(planc.node(store, "n5"))["last_index"] == 4,
         ),
         within=3.0,
     )
-    await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n5")))  # :54
-    await s.do(  # :57
+
+    # > partition n1 | n5
+    await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n5")))
+
+    # > partition n1 -> n2
+    await s.do(
         planc.partition_one_way(planc.node(store, "n1"), planc.node(store, "n2")),
     )
-    await s.do(planc.heal(planc.node(store, "n2")))  # :58
-    await s.do(  # :59
+
+    # > heal n2
+    await s.do(planc.heal(planc.node(store, "n2")))
+
+    # > partition n2 | n3, n4, n5
+    await s.do(
         planc.partition(
             planc.node(store, "n2"),
             planc.group(
@@ -131,22 +183,44 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             ),
         ),
     )
-    await s.wait(planc.quantity("1500ms"))  # :60
-    refused = await s.http(  # :61
+
+    # > wait 1500ms
+    await s.wait(planc.quantity("1500ms"))
+
+    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "blu...
+    refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "blue"},
         timeout=3.0,
     )
-    await s.expect(refused["status"] == 503)  # :62
-    await s.do(planc.isolate(planc.node(store, "n1")))  # :65
-    await s.do(planc.isolate(planc.node(store, "n4")))  # :66
-    await s.do(planc.start(planc.node(store, "n3")))  # :67
-    await s.do(planc.heal(planc.node(store, "n2")))  # :68
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=20.0)  # :69
-    await s.call(raft.kv, "write", "colour", "black", on=planc.node(store, "n5"))  # :70
-    await s.do(planc.heal())  # :71
-    await s.eventually(  # :72
+
+    # > expect refused.status == 503
+    await s.expect(refused["status"] == 503)
+
+    # > isolate n1
+    await s.do(planc.isolate(planc.node(store, "n1")))
+
+    # > isolate n4
+    await s.do(planc.isolate(planc.node(store, "n4")))
+
+    # > start n3
+    await s.do(planc.start(planc.node(store, "n3")))
+
+    # > heal n2
+    await s.do(planc.heal(planc.node(store, "n2")))
+
+    # > wait until n5.role == "leader" within 20s
+    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=20.0)
+
+    # > call kv.write("colour", "black") on n5
+    await s.call(raft.kv, "write", "colour", "black", on=planc.node(store, "n5"))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),

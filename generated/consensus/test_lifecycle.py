@@ -4,43 +4,63 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The store starts, serves and stops" {
+PLAN = planc.plan(
     "The store starts, serves and stops",
     source="plans/consensus/lifecycle.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(3, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(3, raft.raft_kv),
+)
 
-alone = planc.cluster("alone", planc.nodes(1, raft.raft_kv))  # :13
+# > cluster alone {
+alone = planc.cluster(
+    "alone",
+    planc.nodes(1, raft.raft_kv),
+)
 
-light = planc.workload(  # :17
+# > workload light on store {
+light = planc.workload(
     "light",
     on=store,
     client=raft.kv,
     clients=3,
     rate=30.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
-contended = planc.workload(  # :25
+# > workload contended on alone {
+contended = planc.workload(
     "contended",
     on=alone,
     client=raft.kv,
     clients=6,
     think=planc.quantity("5ms"),
-    mix={"read": 0.4, "write": 0.2, "cas": 0.4},
+    mix={
+        "read": 0.4,
+        "write": 0.2,
+        "cas": 0.4,
+    },
     keys=planc.keys(1, "uniform"),
 )
 
 
-@planc.scenario(  # :33
+# > scenario "nodes stop gracefully, leak nothing, and restart with their...
+@planc.scenario(
     PLAN,
     "nodes stop gracefully, leak nothing, and restart with their state",
     clusters=[store],
@@ -52,29 +72,50 @@ contended = planc.workload(  # :25
 async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :38
-    async with s.run(light, seconds=3.0):  # :39
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run light for 3s
+    async with s.run(light, seconds=3.0):
         pass
-    term = s.let(  # :40
-        "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["term"]),
-    )
-    await s.do(planc.stop(planc.all_of(store)))  # :42
-    await s.expect(planc.negate(planc.any_(planc.nodes_of(store)["running"])))  # :43
-    for n in await s.each(planc.nodes_of(store)):  # :44
-        await s.expect(planc.files(n, "*.new") == [])  # :45
-    await s.do(planc.start(planc.all_of(store)))  # :48
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :49
-    await s.expect(  # :50
-        planc.max_(planc.status_of(planc.nodes_of(store))["term"]) > term,
-    )
-    async with s.run(light, seconds=3.0):  # :51
+
+    # > let term = max(nodes(store).status.term)
+    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["term"]))
+
+    # > stop all of store
+    await s.do(planc.stop(planc.all_of(store)))
+
+    # > expect not any(nodes(store).running)
+    await s.expect(planc.negate(planc.any_(planc.nodes_of(store)["running"])))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > expect files(n, "*.new") == []
+        await s.expect(planc.files(n, "*.new") == [])
+
+    # > start all of store
+    await s.do(planc.start(planc.all_of(store)))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect max(nodes(store).status.term) > term
+    await s.expect(planc.max_(planc.status_of(planc.nodes_of(store))["term"]) > term)
+
+    # > run light for 3s
+    async with s.run(light, seconds=3.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :53
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :54
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :57
+# > scenario "a single node elects itself and serves reads and writes" {
+@planc.scenario(
     PLAN,
     "a single node elects itself and serves reads and writes",
     clusters=[alone],
@@ -85,14 +126,23 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
 async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(alone)) == 1, within=2.0)  # :62
-    async with s.run(contended, seconds=5.0):  # :63
+
+    # > wait until count(leaders(alone)) == 1 within 2s
+    await s.wait_until(planc.count(planc.leaders(alone)) == 1, within=2.0)
+
+    # > run contended for 5s
+    async with s.run(contended, seconds=5.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :65
-    await s.expect(planc.availability() >= planc.quantity("99%"))  # :66
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability >= 99%
+    await s.expect(planc.availability() >= planc.quantity("99%"))
 
 
-@planc.scenario(  # :69
+# > scenario "{size} nodes elect one leader, and a majority is necessary ...
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("size"),
@@ -103,34 +153,74 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     timeout=60.0,
     needs=["crash", "partition", "start"],
 )
-@planc.for_values("size", [3, 5, 7])  # :69
+# ^
+@planc.for_values("size", [3, 5, 7])
 async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    sized = await s.cluster("sized", planc.nodes(size, raft.raft_kv))  # :74
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :78
-    s.always(planc.count(planc.leaders(sized), by="term") <= 1)  # :79
-    await s.expect(  # :80
-        planc.len_(planc.status_of(planc.leader(sized))["members"]) == size,
+
+    # > cluster sized {
+    sized = await s.cluster(
+        "sized",
+        planc.nodes(size, raft.raft_kv),
     )
-    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(sized))  # :81
-    await s.do(planc.crash(planc.minority(sized)))  # :84
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :85
-    await s.call(raft.kv, "write", "colour", "blue", on=planc.leader(sized))  # :86
-    await s.do(planc.start(planc.all_of(sized)))  # :87
-    await s.wait_until(planc.count(planc.running(sized)) == size, within=5.0)  # :88
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :89
-    old = s.let("old", planc.leader(sized))  # :92
-    await s.do(planc.partition(old, planc.others()))  # :93
-    refused = await s.http(  # :94
+
+    # > wait until count(leaders(sized)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+
+    # > always count(leaders(sized) by term) <= 1
+    s.always(planc.count(planc.leaders(sized), by="term") <= 1)
+
+    # > expect len(leader(sized).status.members) == size
+    await s.expect(planc.len_(planc.status_of(planc.leader(sized))["members"]) == size)
+
+    # > call kv.write("colour", "green") on leader(sized)
+    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(sized))
+
+    # > crash minority(sized)
+    await s.do(planc.crash(planc.minority(sized)))
+
+    # > wait until count(leaders(sized)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+
+    # > call kv.write("colour", "blue") on leader(sized)
+    await s.call(raft.kv, "write", "colour", "blue", on=planc.leader(sized))
+
+    # > start all of sized
+    await s.do(planc.start(planc.all_of(sized)))
+
+    # > wait until count(running(sized)) == size within 5s
+    await s.wait_until(planc.count(planc.running(sized)) == size, within=5.0)
+
+    # > wait until count(leaders(sized)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+
+    # > let old = leader(sized)
+    old = s.let("old", planc.leader(sized))
+
+    # > partition old | others
+    await s.do(planc.partition(old, planc.others()))
+
+    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
     )
-    await s.expect(refused["status"] != 200)  # :95
-    await s.do(planc.heal())  # :96
-    await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)  # :98
-    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(sized))  # :99
-    await s.expect(seen == "blue")  # :100
+
+    # > expect refused.status != 200
+    await s.expect(refused["status"] != 200)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 5s count(leaders(sized)) == 1
+    await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)
+
+    # > let seen = call kv.read("colour") on leader(sized)
+    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(sized))
+
+    # > expect seen == "blue"
+    await s.expect(seen == "blue")

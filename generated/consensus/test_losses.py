@@ -4,41 +4,56 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The store is available as long as a majority is up" {
+PLAN = planc.plan(
     "The store is available as long as a majority is up",
     source="plans/consensus/losses.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.4, "write": 0.5, "cas": 0.1},
+    mix={
+        "read": 0.4,
+        "write": 0.5,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-roaming = planc.workload(  # :21
+# > workload roaming on store {
+roaming = planc.workload(
     "roaming",
     on=store,
     client=raft.roaming_kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :29
+# > scenario "with a minority killed, writes continue" {
+@planc.scenario(
     PLAN,
     "with a minority killed, writes continue",
     clusters=[store],
@@ -48,10 +63,17 @@ roaming = planc.workload(  # :21
     needs=["crash", "partition"],
 )
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
-    async with s.run(registers, seconds=28.0) as run:  # :35
-        run.at(2.0, planc.crash(planc.minority(store), seconds=2.0))  # :36
-        run.at(  # :38
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 28s {
+    async with s.run(registers, seconds=28.0) as run:
+        # > at 2s crash minority(store) for 2s
+        run.at(2.0, planc.crash(planc.minority(store), seconds=2.0))
+
+        # > at 6s partition any 2 of followers(store) | others for 2s
+        run.at(
             6.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
@@ -59,11 +81,12 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
                 seconds=2.0,
             ),
         )
-        run.at(  # :39
-            planc.quantity("7500ms"),
-            planc.crash(planc.leader(store), seconds=3.0),
-        )
-        run.at(  # :40
+
+        # > at 7500ms crash leader(store) for 3s
+        run.at(planc.quantity("7500ms"), planc.crash(planc.leader(store), seconds=3.0))
+
+        # > at 13s partition any 2 of followers(store) | others for 2s
+        run.at(
             13.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
@@ -71,11 +94,12 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
                 seconds=2.0,
             ),
         )
-        run.at(  # :41
-            planc.quantity("14500ms"),
-            planc.crash(planc.leader(store), seconds=3.0),
-        )
-        run.at(  # :42
+
+        # > at 14500ms crash leader(store) for 3s
+        run.at(planc.quantity("14500ms"), planc.crash(planc.leader(store), seconds=3.0))
+
+        # > at 20s partition any 2 of followers(store) | others for 2s
+        run.at(
             20.0,
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
@@ -83,18 +107,28 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
                 seconds=2.0,
             ),
         )
-        run.at(  # :43
-            planc.quantity("21500ms"),
-            planc.crash(planc.leader(store), seconds=3.0),
-        )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :46
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
-    await s.expect(planc.history().is_("linearizable"))  # :48
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :49
-    await s.expect(planc.recovery() < 5.0)  # :50
+
+        # > at 21500ms crash leader(store) for 3s
+        run.at(planc.quantity("21500ms"), planc.crash(planc.leader(store), seconds=3.0))
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability >= 60%
+    await s.expect(planc.availability() >= planc.quantity("60%"))
+
+    # > expect recovery after each fault < 5s
+    await s.expect(planc.recovery() < 5.0)
 
 
-@planc.scenario(  # :53
+# > scenario "with a majority killed, nothing is acknowledged until it re...
+@planc.scenario(
     PLAN,
     "with a majority killed, nothing is acknowledged until it restarts",
     clusters=[store],
@@ -106,18 +140,34 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
 async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :58
-    async with s.run(roaming, seconds=18.0) as run:  # :59
-        run.at(  # :60
-            5.0,
-            planc.crash(planc.any_of(3, planc.followers(store)), seconds=6.0),
-        )
-        run.at(planc.quantity("5050ms"), planc.do_mark("lost"))  # :61
-        run.at(11.0, planc.do_mark("back"))  # :62
-    await s.expect(  # :65
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run roaming for 18s {
+    async with s.run(roaming, seconds=18.0) as run:
+        # > at 5s crash any 3 of followers(store) for 6s
+        run.at(5.0, planc.crash(planc.any_of(3, planc.followers(store)), seconds=6.0))
+
+        # > at 5050ms mark "lost"
+        run.at(planc.quantity("5050ms"), planc.do_mark("lost"))
+
+        # > at 11s mark "back"
+        run.at(11.0, planc.do_mark("back"))
+
+    # > expect goodput of write between "lost" and "back" == 0/s
+    await s.expect(
         planc.goodput(of="write", window=planc.between_marks("lost", "back")) == 0.0,
     )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :66
-    await s.expect(planc.history().is_("linearizable"))  # :67
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :68
-    await s.expect(planc.recovery() < 8.0)  # :69
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect recovery after each fault < 8s
+    await s.expect(planc.recovery() < 8.0)

@@ -4,36 +4,47 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Membership changes under load" {
+PLAN = planc.plan(
     "Membership changes under load",
     source="plans/consensus/members.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :9
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, raft.raft_kv),
     planc.nodes(2, raft.raft_kv, name="extra", spare=True),
-    set={"members": 3, "snapshot_every": 100},
+    set={
+        "members": 3,
+        "snapshot_every": 100,
+    },
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "two members are added and one is removed without losing a w...
+@planc.scenario(
     PLAN,
     "two members are added and one is removed without losing a write",
     clusters=[store],
@@ -45,18 +56,23 @@ registers = planc.workload(  # :16
 async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     s: planc.Scenario,
 ) -> None:
-    await s.do(planc.start(planc.spares(store)))  # :29
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :30
-    async with s.run(registers, seconds=25.0) as run:  # :31
-        run.at(  # :32
-            3.0,
-            planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)),
-        )
-        run.at(  # :33
-            5.0,
-            planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)),
-        )
-        run.at(  # :34
+
+    # > start spares(store)
+    await s.do(planc.start(planc.spares(store)))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 25s {
+    async with s.run(registers, seconds=25.0) as run:
+        # > at 3s call admin.add("extra1") on leader(store)
+        run.at(3.0, planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)))
+
+        # > at 5s call admin.add("extra2") on leader(store)
+        run.at(5.0, planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)))
+
+        # > at 8s partition leader(store), any 1 of followers(store) | others for 4s
+        run.at(
             8.0,
             planc.partition(
                 planc.group(
@@ -67,17 +83,26 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
                 seconds=4.0,
             ),
         )
-        run.at(  # :35
-            16.0,
-            planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)),
-        )
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :36
-    await s.expect(  # :39
+
+        # > at 16s call admin.remove("n1") on leader(store)
+        run.at(16.0, planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > expect status(leader(store)).members == ["extra1", "extra2", "n2", "n3"]
+    await s.expect(
         planc.status_of(
             planc.leader(store),
         )["members"]
         == ["extra1", "extra2", "n2", "n3"],
     )
-    await s.expect(planc.history().is_("linearizable"))  # :40
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :41
-    await s.expect(planc.availability() >= planc.quantity("70%"))  # :42
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 70%
+    await s.expect(planc.availability() >= planc.quantity("70%"))

@@ -4,43 +4,62 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Network partitions neither split the store nor stop it" {
+PLAN = planc.plan(
     "Network partitions neither split the store nor stop it",
     source="plans/consensus/partitions.plan",
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-even = planc.cluster("even", planc.nodes(4, raft.raft_kv))  # :13
+# > cluster even {
+even = planc.cluster(
+    "even",
+    planc.nodes(4, raft.raft_kv),
+)
 
-registers = planc.workload(  # :17
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-registers_of_four = planc.workload(  # :25
+# > workload registers_of_four on even {
+registers_of_four = planc.workload(
     "registers_of_four",
     on=even,
     client=raft.roaming_kv,
     clients=8,
     rate=30.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :33
+# > scenario "in an even split, neither half acknowledges a write" {
+@planc.scenario(
     PLAN,
     "in an even split, neither half acknowledges a write",
     clusters=[even],
@@ -52,8 +71,11 @@ registers_of_four = planc.workload(  # :25
 async def test_in_an_even_split_neither_half_acknowledges_a_write(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(registers_of_four, seconds=15.0) as run:  # :38
-        run.at(  # :39
+
+    # > run registers_of_four for 15s {
+    async with s.run(registers_of_four, seconds=15.0) as run:
+        # > at 4s partition n1, n2 | n3, n4 for 5s
+        run.at(
             4.0,
             planc.partition(
                 planc.group(planc.node(even, "n1"), planc.node(even, "n2")),
@@ -61,18 +83,33 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
                 seconds=5.0,
             ),
         )
-        run.at(planc.quantity("4050ms"), planc.do_mark("cut"))  # :40
-        run.at(9.0, planc.do_mark("healed"))  # :41
-        run.always(planc.count(planc.leaders(even), by="term") <= 1)  # :42
-    await s.expect(  # :45
+
+        # > at 4050ms mark "cut"
+        run.at(planc.quantity("4050ms"), planc.do_mark("cut"))
+
+        # > at 9s mark "healed"
+        run.at(9.0, planc.do_mark("healed"))
+
+        # > always count(leaders(even) by term) <= 1
+        run.always(planc.count(planc.leaders(even), by="term") <= 1)
+
+    # > expect goodput of write between "cut" and "healed" == 0/s
+    await s.expect(
         planc.goodput(of="write", window=planc.between_marks("cut", "healed")) == 0.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :46
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
-    await s.expect(planc.recovery() < 7.0)  # :48
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect recovery after each fault < 7s
+    await s.expect(planc.recovery() < 7.0)
 
 
-@planc.scenario(  # :51
+# > scenario "the majority continues, the minority refuses, and nothing i...
+@planc.scenario(
     PLAN,
     "the majority continues, the minority refuses, and nothing is lost after the heal",
     clusters=[store],
@@ -84,29 +121,47 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
 async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :56
-    cut_off = s.let(  # :57
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > let cut_off = [leader(store), any 1 of followers(store)]
+    cut_off = s.let(
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
     )
-    async with s.run(registers, seconds=20.0) as run:  # :58
-        run.at(4.0, planc.partition(cut_off, planc.others(), seconds=6.0))  # :59
-        run.at(  # :60
+
+    # > run registers for 20s {
+    async with s.run(registers, seconds=20.0) as run:
+        # > at 4s partition cut_off | others for 6s
+        run.at(4.0, planc.partition(cut_off, planc.others(), seconds=6.0))
+
+        # > at 14s partition any 2 of store | others for 4s
+        run.at(
             14.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :63
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :64
-    await s.expect(  # :65
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability during faults >= 50%
+    await s.expect(
         planc.availability(window=planc.during_faults()) >= planc.quantity("50%"),
     )
-    await s.eventually(  # :66
+
+    # > eventually within 5s same(nodes(store).status.digest)
+    await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
     )
 
 
-@planc.scenario(  # :69
+# > scenario "an old leader rejoins as a follower and drops its uncommitt...
+@planc.scenario(
     PLAN,
     "an old leader rejoins as a follower and drops its uncommitted entries",
     clusters=[store],
@@ -118,31 +173,70 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
 async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :74
-    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))  # :75
-    old = s.let("old", planc.leader(store))  # :76
-    await s.do(planc.partition(old, planc.others()))  # :77
-    refused = await s.http(  # :78
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > call kv.write("colour", "green") on leader(store)
+    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
+
+    # > let old = leader(store)
+    old = s.let("old", planc.leader(store))
+
+    # > partition old | others
+    await s.do(planc.partition(old, planc.others()))
+
+    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
     )
-    await s.expect(  # :79
-        planc.either(refused["status"] == 503, refused["status"] == 421),
-    )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :80
-    await s.call(raft.kv, "write", "shape", "round", on=planc.leader(store))  # :81
-    await s.do(planc.heal())  # :82
-    await s.eventually(planc.role(old) == "follower", within=3.0)  # :84
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)  # :85
-    await s.call(raft.kv, "write", "size", "small", on=planc.leader(store))  # :86
-    await s.wait(planc.quantity("300ms"))  # :87
-    for n in await s.each(planc.nodes_of(store)):  # :88
-        colour = await s.call(raft.admin, "peek", "colour", on=n)  # :89
-        shape = await s.call(raft.admin, "peek", "shape", on=n)  # :90
-        size = await s.call(raft.admin, "peek", "size", on=n)  # :91
-        await s.expect(colour == "green")  # :92
-        await s.expect(shape == "round")  # :93
-        await s.expect(size == "small")  # :94
-    await s.expect(planc.same(planc.status_of(planc.nodes_of(store))["digest"]))  # :96
+
+    # > expect refused.status == 503 or refused.status == 421
+    await s.expect(planc.either(refused["status"] == 503, refused["status"] == 421))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > call kv.write("shape", "round") on leader(store)
+    await s.call(raft.kv, "write", "shape", "round", on=planc.leader(store))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 3s role(old) == "follower"
+    await s.eventually(planc.role(old) == "follower", within=3.0)
+
+    # > eventually within 3s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
+
+    # > call kv.write("size", "small") on leader(store)
+    await s.call(raft.kv, "write", "size", "small", on=planc.leader(store))
+
+    # > wait 300ms
+    await s.wait(planc.quantity("300ms"))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > let colour = call admin.peek("colour") on n
+        colour = await s.call(raft.admin, "peek", "colour", on=n)
+
+        # > let shape = call admin.peek("shape") on n
+        shape = await s.call(raft.admin, "peek", "shape", on=n)
+
+        # > let size = call admin.peek("size") on n
+        size = await s.call(raft.admin, "peek", "size", on=n)
+
+        # > expect colour == "green"
+        await s.expect(colour == "green")
+
+        # > expect shape == "round"
+        await s.expect(shape == "round")
+
+        # > expect size == "small"
+        await s.expect(size == "small")
+
+    # > expect same(nodes(store).status.digest)
+    await s.expect(planc.same(planc.status_of(planc.nodes_of(store))["digest"]))

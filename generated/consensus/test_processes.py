@@ -4,32 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The store survives process faults" {
+PLAN = planc.plan(
     "The store survives process faults",
     source="plans/consensus/processes.plan",
     owner="consensus team",
     tags=["consensus", "quickstart"],
     severity="critical",
     about="Uses only kills, pauses and restarts, so it runs on both the simulator and real processes.",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(3, raft.raft_kv))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(3, raft.raft_kv),
+)
 
-registers = planc.workload(  # :14
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=6,
     think=planc.quantity("120ms"),
-    mix={"read": 0.4, "write": 0.3, "cas": 0.3},
+    mix={
+        "read": 0.4,
+        "write": 0.3,
+        "cas": 0.3,
+    },
     keys=planc.keys(2, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "the leader is killed, then paused; every node is restarted" {
+@planc.scenario(
     PLAN,
     "the leader is killed, then paused; every node is restarted",
     clusters=[store],
@@ -41,22 +52,35 @@ registers = planc.workload(  # :14
 async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :27
-    async with s.run(registers, seconds=12.0) as run:  # :28
-        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))  # :29
-        run.at(  # :30
-            4.0,
-            planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")),
-        )
-        run.at(  # :31
-            7.0,
-            planc.restart(planc.each(store), every=planc.quantity("1500ms")),
-        )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
-    await s.eventually(  # :35
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run registers for 12s {
+    async with s.run(registers, seconds=12.0) as run:
+        # > at 1s crash leader(store) for 1s
+        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
+
+        # > at 4s pause leader(store) for 1500ms
+        run.at(4.0, planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")))
+
+        # > at 7s restart each of store every 1500ms
+        run.at(7.0, planc.restart(planc.each(store), every=planc.quantity("1500ms")))
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > eventually within 5s same(nodes(store).status.digest)
+    await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :36
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :37
-    await s.expect(planc.recovery() < 4.0)  # :38
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect recovery after each fault < 4s
+    await s.expect(planc.recovery() < 4.0)

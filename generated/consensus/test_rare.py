@@ -4,31 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Reordered messages do no harm" {
+PLAN = planc.plan(
     "Reordered messages do no harm",
     source="plans/consensus/rare.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv), set={"batch": 4})  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+    set={"batch": 4},
+)
 
-registers = planc.workload(  # :14
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=6,
     rate=50.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(6, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "old messages arrive after new ones" {
+@planc.scenario(
     PLAN,
     "old messages arrive after new ones",
     clusters=[store],
@@ -38,38 +49,55 @@ registers = planc.workload(  # :14
     needs=["partition", "slow"],
 )
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
-    s.never(  # :27
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :28
-    async with s.run(registers, seconds=25.0) as run:  # :29
-        run.do(  # :30
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 25s {
+    async with s.run(registers, seconds=25.0) as run:
+        # > slow links of all of store by 25ms +/- 24ms
+        run.do(
             planc.slow(
                 planc.links_of(planc.all_of(store)),
                 planc.quantity("25ms"),
                 jitter=planc.quantity("24ms"),
             ),
         )
-        run.at(  # :32
+
+        # > at 2s {
+        run.at(
             2.0,
-            planc.repeat_every(  # :33
+            # > repeat every 2s {
+            planc.repeat_every(
                 2.0,
-                planc.partition(  # :34
+                # > partition leader(store) | others for 800ms
+                planc.partition(
                     planc.leader(store),
                     planc.others(),
                     seconds=planc.quantity("800ms"),
                 ),
             ),
         )
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :37
-    await s.eventually(  # :40
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :41
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))

@@ -4,52 +4,71 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Reads are as fresh as they claim to be" {
+PLAN = planc.plan(
     "Reads are as fresh as they claim to be",
     source="plans/consensus/reads.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=10,
     rate=50.0,
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-weak_reads = planc.workload(  # :21
+# > workload weak_reads on store {
+weak_reads = planc.workload(
     "weak_reads",
     on=store,
     client=raft.weak_kv,
     clients=8,
     rate=80.0,
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(80, "uniform"),
 )
 
-busy = planc.workload(  # :29
+# > workload busy on store {
+busy = planc.workload(
     "busy",
     on=store,
     client=raft.roaming_kv,
     clients=24,
     rate=60.0,
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(2, "uniform"),
     timeout=planc.quantity("500ms"),
 )
 
 
-@planc.scenario(  # :38
+# > scenario "local reads are detected as stale" {
+@planc.scenario(
     PLAN,
     "local reads are detected as stale",
     clusters=[store],
@@ -59,17 +78,20 @@ busy = planc.workload(  # :29
     needs=["partition"],
 )
 async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :43
-    async with s.run(weak_reads, seconds=10.0) as run:  # :44
-        run.at(  # :45
-            2.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=3.0),
-        )
-        run.at(  # :46
-            6.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=2.0),
-        )
-        run.at(  # :47
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run weak_reads for 10s {
+    async with s.run(weak_reads, seconds=10.0) as run:
+        # > at 2s partition leader(store) | others for 3s
+        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+
+        # > at 6s partition leader(store) | others for 2s
+        run.at(6.0, planc.partition(planc.leader(store), planc.others(), seconds=2.0))
+
+        # > at 9s partition leader(store) | others for 800ms
+        run.at(
             9.0,
             planc.partition(
                 planc.leader(store),
@@ -77,11 +99,16 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
                 seconds=planc.quantity("800ms"),
             ),
         )
-    await s.expect(planc.history().is_not("linearizable"))  # :50
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :51
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :54
+# > scenario "confirmed reads are not stale under the same schedule" {
+@planc.scenario(
     PLAN,
     "confirmed reads are not stale under the same schedule",
     clusters=[store],
@@ -93,16 +120,21 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
 async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :59
-    async with s.run(registers, seconds=10.0) as run:  # :60
-        run.at(  # :61
-            3.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )
-    await s.expect(planc.history().is_("linearizable"))  # :64
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 10s {
+    async with s.run(registers, seconds=10.0) as run:
+        # > at 3s partition leader(store) | others for 4s
+        run.at(3.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :67
+# > scenario "a leader paused past the election timeout serves no stale r...
+@planc.scenario(
     PLAN,
     "a leader paused past the election timeout serves no stale read on resume",
     clusters=[store],
@@ -114,26 +146,46 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
 async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     s: planc.Scenario,
 ) -> None:
-    for round_ in await s.each([1, 2]):  # :72
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :73
-        old = s.let("old", planc.leader(store))  # :74
-        async with s.run(busy, seconds=9.0) as run:  # :75
-            run.do(  # :76
+
+    # > for round in [1, 2] {
+    for round_ in await s.each([1, 2]):
+        # > wait until count(leaders(store)) == 1 within 5s
+        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+        # > let old = leader(store)
+        old = s.let("old", planc.leader(store))
+
+        # > run busy for 9s {
+        async with s.run(busy, seconds=9.0) as run:
+            # > slow links of old by 15ms +/- 5ms
+            run.do(
                 planc.slow(
                     planc.links_of(old),
                     planc.quantity("15ms"),
                     jitter=planc.quantity("5ms"),
                 ),
             )
-            run.at(1.0, planc.pause(old, seconds=2.0))  # :77
-            run.at(  # :78
+
+            # > at 1s pause old for 2s
+            run.at(1.0, planc.pause(old, seconds=2.0))
+
+            # > at 1100ms partition old | others for 4s
+            run.at(
                 planc.quantity("1100ms"),
                 planc.partition(old, planc.others(), seconds=4.0),
             )
-            run.at(  # :79
+
+            # > at 6500ms pause leader(store) for 1s
+            run.at(
                 planc.quantity("6500ms"),
                 planc.pause(planc.leader(store), seconds=1.0),
             )
-            run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :80
-    await s.expect(planc.history().is_("linearizable"))  # :84
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :85
+
+            # > always count(leaders(store) by term) <= 1
+            run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,31 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Writes reach every node" {
+PLAN = planc.plan(
     "Writes reach every node",
     source="plans/consensus/replication.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-writers = planc.workload(  # :13
+# > workload writers on store {
+writers = planc.workload(
     "writers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=40.0,
-    mix={"read": 0.2, "write": 0.8},
+    mix={
+        "read": 0.2,
+        "write": 0.8,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :21
+# > scenario "an acknowledged write is readable on every node within 200 ...
+@planc.scenario(
     PLAN,
     "an acknowledged write is readable on every node within 200 ms",
     clusters=[store],
@@ -40,38 +50,83 @@ writers = planc.workload(  # :13
 async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :26
-    await s.call(raft.kv, "write", "first", "one", on=planc.leader(store))  # :27
-    await s.wait(planc.quantity("200ms"))  # :28
-    for n in await s.each(planc.nodes_of(store)):  # :29
-        seen = await s.call(raft.admin, "peek", "first", on=n)  # :30
-        await s.expect(seen == "one")  # :31
-    away = s.let("away", planc.any_of(1, planc.followers(store)))  # :35
-    await s.do(planc.partition(away, planc.others()))  # :36
-    await s.call(raft.kv, "write", "first", "two", on=planc.leader(store))  # :37
-    await s.call(raft.kv, "write", "second", "two", on=planc.leader(store))  # :38
-    await s.do(planc.restart(planc.leader(store)))  # :39
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :40
-    await s.do(planc.heal())  # :41
-    await s.wait_until(  # :42
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > call kv.write("first", "one") on leader(store)
+    await s.call(raft.kv, "write", "first", "one", on=planc.leader(store))
+
+    # > wait 200ms
+    await s.wait(planc.quantity("200ms"))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > let seen = call admin.peek("first") on n
+        seen = await s.call(raft.admin, "peek", "first", on=n)
+
+        # > expect seen == "one"
+        await s.expect(seen == "one")
+
+    # > let away = any 1 of followers(store)
+    away = s.let("away", planc.any_of(1, planc.followers(store)))
+
+    # > partition away | others
+    await s.do(planc.partition(away, planc.others()))
+
+    # > call kv.write("first", "two") on leader(store)
+    await s.call(raft.kv, "write", "first", "two", on=planc.leader(store))
+
+    # > call kv.write("second", "two") on leader(store)
+    await s.call(raft.kv, "write", "second", "two", on=planc.leader(store))
+
+    # > restart leader(store)
+    await s.do(planc.restart(planc.leader(store)))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > wait until count(leaders(store)) == 1 and count(followers(store)) == ...
+    await s.wait_until(
         planc.both(
             planc.count(planc.leaders(store)) == 1,
             planc.count(planc.followers(store)) == 4,
         ),
         within=20.0,
     )
-    await s.call(raft.kv, "write", "third", "three", on=planc.leader(store))  # :43
-    await s.wait(planc.quantity("200ms"))  # :44
-    for n in await s.each(planc.nodes_of(store)):  # :45
-        first = await s.call(raft.admin, "peek", "first", on=n)  # :46
-        second = await s.call(raft.admin, "peek", "second", on=n)  # :47
-        third = await s.call(raft.admin, "peek", "third", on=n)  # :48
-        await s.expect(first == "two")  # :49
-        await s.expect(second == "two")  # :50
-        await s.expect(third == "three")  # :51
+
+    # > call kv.write("third", "three") on leader(store)
+    await s.call(raft.kv, "write", "third", "three", on=planc.leader(store))
+
+    # > wait 200ms
+    await s.wait(planc.quantity("200ms"))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > let first = call admin.peek("first") on n
+        first = await s.call(raft.admin, "peek", "first", on=n)
+
+        # > let second = call admin.peek("second") on n
+        second = await s.call(raft.admin, "peek", "second", on=n)
+
+        # > let third = call admin.peek("third") on n
+        third = await s.call(raft.admin, "peek", "third", on=n)
+
+        # > expect first == "two"
+        await s.expect(first == "two")
+
+        # > expect second == "two"
+        await s.expect(second == "two")
+
+        # > expect third == "three"
+        await s.expect(third == "three")
 
 
-@planc.scenario(  # :55
+# > scenario "all nodes converge to one state after concurrent writes" {
+@planc.scenario(
     PLAN,
     "all nodes converge to one state after concurrent writes",
     clusters=[store],
@@ -83,25 +138,40 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
 async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :60
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :61
-    cut_off = s.let(  # :62
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > let cut_off = [leader(store), any 1 of followers(store)]
+    cut_off = s.let(
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
     )
-    async with s.run(writers, seconds=12.0) as run:  # :63
-        run.at(2.0, planc.partition(cut_off, planc.others(), seconds=3.0))  # :64
-        run.at(8.0, planc.isolate(planc.any_of(1, store), seconds=2.0))  # :65
-    await s.eventually(  # :68
+
+    # > run writers for 12s {
+    async with s.run(writers, seconds=12.0) as run:
+        # > at 2s partition cut_off | others for 3s
+        run.at(2.0, planc.partition(cut_off, planc.others(), seconds=3.0))
+
+        # > at 8s isolate any 1 of store for 2s
+        run.at(8.0, planc.isolate(planc.any_of(1, store), seconds=2.0))
+
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :69
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,38 +4,45 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The store keeps its throughput as it grows" {
+PLAN = planc.plan(
     "The store keeps its throughput as it grows",
     source="plans/consensus/sizes.plan",
     owner="consensus team",
     tags=["consensus", "exclusive"],
     severity="medium",
     about="Measures throughput and latency at several cluster sizes, with some members on slow links.",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, raft.raft_kv, zone="home"),
     planc.nodes(6, raft.raft_kv, name="far", zone="abroad", spare=True),
     set={"members": 3},
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=16,
     rate=150.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
     nodes=planc.leader(store),
 )
 
 
-@planc.scenario(  # :25
+# > scenario "{size} members, one of them slow, serve 100 operations a se...
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("size"),
@@ -50,26 +57,43 @@ registers = planc.workload(  # :16
     },
     needs=["slow"],
 )
-@planc.for_values("size", [3, 5, 7])  # :25
+# ^
+@planc.for_values("size", [3, 5, 7])
 async def test_members_one_of_them_slow_serve_100_operations_a_second(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    store = await s.cluster("store", planc.nodes(size, raft.raft_kv))  # :30
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :34
-    await s.do(  # :35
+
+    # > cluster store {
+    store = await s.cluster(
+        "store",
+        planc.nodes(size, raft.raft_kv),
+    )
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > slow links of any 1 of followers(store) by 60ms
+    await s.do(
         planc.slow(
             planc.links_of(planc.any_of(1, planc.followers(store))),
             planc.quantity("60ms"),
         ),
     )
-    async with s.run(registers, seconds=2.0):  # :36
+
+    # > run registers for 2s
+    async with s.run(registers, seconds=2.0):
         pass
-    await s.expect(planc.throughput() > 100.0)  # :37
-    await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :38
+
+    # > expect throughput > 100/s
+    await s.expect(planc.throughput() > 100.0)
+
+    # > expect p95 latency < 50ms
+    await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
-@planc.scenario(  # :43
+# > scenario "the largest cluster that responds within 50 ms has at least...
+@planc.scenario(
     PLAN,
     "the largest cluster that responds within 50 ms has at least two remote members",
     clusters=[store],
@@ -85,32 +109,42 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,
 ) -> None:
-    await s.do(  # :49
+
+    # > slow links of zone abroad of store by 60ms
+    await s.do(
         planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("60ms")),
     )
-    await s.do(planc.start(planc.spares(store)))  # :50
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :51
-    async for size in s.find_largest("size", [5, 6, 7, 8, 9]):  # :52
-        for n in await s.each(planc.spares(store)):  # :53
-            if await s.when(n["index"] <= size):  # :54
-                await s.call(  # :55
-                    raft.admin,
-                    "add",
-                    n["name"],
-                    on=planc.leader(store),
-                )
+
+    # > start spares(store)
+    await s.do(planc.start(planc.spares(store)))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > for size in [5, 6, 7, 8, 9] find largest {
+    async for size in s.find_largest("size", [5, 6, 7, 8, 9]):
+        # > for n in spares(store) {
+        for n in await s.each(planc.spares(store)):
+            # > when n.index <= size {
+            if await s.when(n["index"] <= size):
+                # > call admin.add(n.name) on leader(store)
+                await s.call(raft.admin, "add", n["name"], on=planc.leader(store))
             else:
-                await s.call(  # :57
-                    raft.admin,
-                    "remove",
-                    n["name"],
-                    on=planc.leader(store),
-                )
-        await s.wait_until(  # :60
+                # > call admin.remove(n.name) on leader(store)
+                await s.call(raft.admin, "remove", n["name"], on=planc.leader(store))
+
+        # > wait until count(status(leader(store)).members) == size within 5s
+        await s.wait_until(
             planc.count(planc.status_of(planc.leader(store))["members"]) == size,
             within=5.0,
         )
-        async with s.run(registers, seconds=2.0):  # :61
+
+        # > run registers for 2s
+        async with s.run(registers, seconds=2.0):
             pass
-        await s.expect(planc.throughput() > 100.0)  # :62
-        await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :63
+
+        # > expect throughput > 100/s
+        await s.expect(planc.throughput() > 100.0)
+
+        # > expect p95 latency < 50ms
+        await s.expect(planc.latency("p95") < planc.quantity("50ms"))

@@ -4,45 +4,58 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Snapshots compact the log without changing the state" {
+PLAN = planc.plan(
     "Snapshots compact the log without changing the state",
     source="plans/consensus/snapshots.plan",
     owner="consensus team",
     tags=["consensus", "snapshots"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster(  # :9
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, raft.raft_kv),
     set={"snapshot_every": 40},
 )
 
-registers = planc.workload(  # :14
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=50.0,
-    mix={"read": 0.3, "write": 0.6, "cas": 0.1},
+    mix={
+        "read": 0.3,
+        "write": 0.6,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-patient = planc.workload(  # :22
+# > workload patient on store {
+patient = planc.workload(
     "patient",
     on=store,
     client=raft.forwarding_kv,
     clients=20,
     rate=40.0,
-    mix={"read": 0.3, "write": 0.4, "cas": 0.3},
+    mix={
+        "read": 0.3,
+        "write": 0.4,
+        "cas": 0.3,
+    },
     keys=planc.keys(3, "uniform"),
 )
 
 
-@planc.scenario(  # :30
+# > scenario "the log is compacted under load, and a restart restores the...
+@planc.scenario(
     PLAN,
     "the log is compacted under load, and a restart restores the snapshot",
     clusters=[store],
@@ -54,36 +67,59 @@ patient = planc.workload(  # :22
 async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :35
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :36
-    async with s.run(registers, seconds=20.0) as run:  # :37
-        run.at(4.0, planc.restart(planc.leader(store)))  # :38
-        run.at(9.0, planc.crash(planc.all_of(store), seconds=1.0))  # :39
-        run.at(14.0, planc.restart(planc.each(store), every=1.0))  # :40
-    await s.eventually(  # :43
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 20s {
+    async with s.run(registers, seconds=20.0) as run:
+        # > at 4s restart leader(store)
+        run.at(4.0, planc.restart(planc.leader(store)))
+
+        # > at 9s crash all of store for 1s
+        run.at(9.0, planc.crash(planc.all_of(store), seconds=1.0))
+
+        # > at 14s restart each of store every 1s
+        run.at(14.0, planc.restart(planc.each(store), every=1.0))
+
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         ),
         within=5.0,
     )
-    await s.expect(  # :44
+
+    # > expect min(nodes(store).status.snapshot_index) > 200
+    await s.expect(
         planc.min_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) > 200,
     )
-    for n in await s.each(planc.nodes_of(store)):  # :45
-        await s.expect(  # :46
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > expect n.status.last_index - n.status.snapshot_index <= 80
+        await s.expect(
             planc.status_of(n)["last_index"] - planc.status_of(n)["snapshot_index"] <= 80,
         )  # fmt: skip
-    await s.expect(planc.history().is_("linearizable"))  # :48
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :49
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :52
+# > scenario "the state survives a manual compaction and a restart of all...
+@planc.scenario(
     PLAN,
     "the state survives a manual compaction and a restart of all nodes",
     clusters=[store],
@@ -95,31 +131,57 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
 async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :57
-    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))  # :58
-    third = s.let("third", planc.first(planc.followers(store)))  # :59
-    await s.call(raft.admin, "remove", third["name"], on=planc.leader(store))  # :60
-    await s.wait(planc.quantity("200ms"))  # :61
-    for n in await s.each(planc.nodes_of(store)):  # :62
-        await s.call(raft.admin, "compact", on=n)  # :63
-    await s.eventually(  # :65
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > call kv.write("colour", "green") on leader(store)
+    await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
+
+    # > let third = first(followers(store))
+    third = s.let("third", planc.first(planc.followers(store)))
+
+    # > call admin.remove(third.name) on leader(store)
+    await s.call(raft.admin, "remove", third["name"], on=planc.leader(store))
+
+    # > wait 200ms
+    await s.wait(planc.quantity("200ms"))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > call admin.compact() on n
+        await s.call(raft.admin, "compact", on=n)
+
+    # > eventually within 1s leader(store).status.snapshot_index == leader(st...
+    await s.eventually(
         planc.status_of(
             planc.leader(store),
         )["snapshot_index"]
         == planc.status_of(planc.leader(store))["last_index"],
         within=1.0,
     )
-    await s.do(planc.crash(planc.all_of(store)))  # :67
-    await s.do(planc.start(planc.all_of(store)))  # :68
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :69
-    await s.expect(  # :70
-        planc.len_(planc.status_of(planc.leader(store))["members"]) == 2,
-    )
-    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))  # :71
-    await s.expect(seen == "green")  # :72
+
+    # > crash all of store
+    await s.do(planc.crash(planc.all_of(store)))
+
+    # > start all of store
+    await s.do(planc.start(planc.all_of(store)))
+
+    # > wait until count(leaders(store)) == 1 within 5s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect len(leader(store).status.members) == 2
+    await s.expect(planc.len_(planc.status_of(planc.leader(store))["members"]) == 2)
+
+    # > let seen = call kv.read("colour") on leader(store)
+    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))
+
+    # > expect seen == "green"
+    await s.expect(seen == "green")
 
 
-@planc.scenario(  # :75
+# > scenario "retried requests are applied once, even across snapshots" {
+@planc.scenario(
     PLAN,
     "retried requests are applied once, even across snapshots",
     clusters=[store],
@@ -131,26 +193,38 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
 async def test_retried_requests_are_applied_once_even_across_snapshots(
     s: planc.Scenario,
 ) -> None:
-    s.never(  # :80
+
+    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
         ),
     )
-    async with s.run(patient, seconds=23.0) as run:  # :82
-        run.do(  # :83
+
+    # > run patient for 23s {
+    async with s.run(patient, seconds=23.0) as run:
+        # > repeat every 1500ms {
+        run.do(
             planc.repeat_every(
                 planc.quantity("1500ms"),
-                planc.partition_one_way(  # :84
+                # > partition leader(store) -> any 1 of followers(store) for 800ms
+                planc.partition_one_way(
                     planc.leader(store),
                     planc.any_of(1, planc.followers(store)),
                     seconds=planc.quantity("800ms"),
                 ),
             ),
         )
-        run.at(5.0, planc.restart(planc.each(store), every=5.0))  # :86
-    await s.expect(planc.history().is_("linearizable"))  # :89
-    await s.eventually(  # :90
+
+        # > at 5s restart each of store every 5s
+        run.at(5.0, planc.restart(planc.each(store), every=5.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.same(planc.status_of(planc.nodes_of(store))["digest"]),

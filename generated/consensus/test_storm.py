@@ -4,32 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A sequence of random faults" {
+PLAN = planc.plan(
     "A sequence of random faults",
     source="plans/consensus/storm.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 chaos = planc.library("chaos.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :14
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.roaming_kv,
     clients=10,
     rate=50.0,
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "the history is linearizable under a random schedule of faul...
+@planc.scenario(
     PLAN,
     "the history is linearizable under a random schedule of faults",
     clusters=[store],
@@ -41,9 +52,20 @@ registers = planc.workload(  # :14
 async def test_the_history_is_linearizable_under_a_random_schedule_of(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(registers, seconds=30.0) as run:  # :27
-        run.do(chaos.rolling_chaos(store))  # :28
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :29
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :32
-    await s.expect(planc.history().is_("linearizable"))  # :33
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :34
+
+    # > run registers for 30s {
+    async with s.run(registers, seconds=30.0) as run:
+        # > rolling_chaos(store)
+        run.do(chaos.rolling_chaos(store))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,25 +4,31 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Voters remember their votes across restarts" {
+PLAN = planc.plan(
     "Voters remember their votes across restarts",
     source="plans/consensus/voters.plan",
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-trio = planc.cluster(  # :10
+# > cluster trio {
+trio = planc.cluster(
     "trio",
     planc.nodes(3, raft.raft_kv),
-    set={"election_timeout": 5.0, "heartbeat": planc.quantity("200ms")},
+    set={
+        "election_timeout": 5.0,
+        "heartbeat": planc.quantity("200ms"),
+    },
 )
 
 
-@planc.scenario(  # :16
+# > scenario "a voter that restarts during an election does not vote twic...
+@planc.scenario(
     PLAN,
     "a voter that restarts during an election does not vote twice",
     clusters=[trio],
@@ -44,54 +50,116 @@ trio = planc.cluster(  # :10
 async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     s: planc.Scenario,
 ) -> None:
-    s.always(planc.count(planc.leaders(trio), by="term") <= 1)  # :21
-    await s.wait_until(planc.count(planc.leaders(trio)) == 1, within=30.0)  # :24
-    late = s.let("late", planc.leader(trio))  # :25
-    await s.do(planc.pause(late))  # :26
-    await s.wait_until(  # :27
+
+    # > always count(leaders(trio) by term) <= 1
+    s.always(planc.count(planc.leaders(trio), by="term") <= 1)
+
+    # > wait until count(leaders(trio)) == 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(trio)) == 1, within=30.0)
+
+    # > let late = leader(trio)
+    late = s.let("late", planc.leader(trio))
+
+    # > pause late
+    await s.do(planc.pause(late))
+
+    # > wait until count(leaders(trio)) == 1 and leader(trio) != late within 60s
+    await s.wait_until(
         planc.both(planc.count(planc.leaders(trio)) == 1, planc.leader(trio) != late),
         within=60.0,
     )
-    early = s.let("early", planc.leader(trio))  # :28
-    voter = s.let("voter", planc.first(planc.followers(trio)))  # :29
-    await s.do(planc.resume(late))  # :30
-    await s.wait_until(  # :31
+
+    # > let early = leader(trio)
+    early = s.let("early", planc.leader(trio))
+
+    # > let voter = first(followers(trio))
+    voter = s.let("voter", planc.first(planc.followers(trio)))
+
+    # > resume late
+    await s.do(planc.resume(late))
+
+    # > wait until late.status.applied == early.status.applied and same(nodes...
+    await s.wait_until(
         planc.both(
             planc.status_of(late)["applied"] == planc.status_of(early)["applied"],
             planc.same(planc.status_of(planc.nodes_of(trio))["term"]),
         ),
         within=10.0,
     )
-    term = s.let("term", planc.status_of(early)["term"])  # :32
-    await s.do(planc.partition(early, late))  # :35
-    await s.do(planc.refuse(voter, early))  # :36
-    await s.do(planc.cut(early))  # :37
-    unanswered = await s.http(  # :38
+
+    # > let term = early.status.term
+    term = s.let("term", planc.status_of(early)["term"])
+
+    # > partition early | late
+    await s.do(planc.partition(early, late))
+
+    # > refuse connections to voter from early
+    await s.do(planc.refuse(voter, early))
+
+    # > cut connections of early
+    await s.do(planc.cut(early))
+
+    # > let unanswered = http PUT "{url(early, http)}/kv/colour" json { value...
+    unanswered = await s.http(
         "PUT",
         planc.text(planc.url(early, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
     )
-    await s.expect(unanswered["status"] == 503)  # :39
-    await s.do(planc.partition_one_way(voter, late))  # :43
-    await s.wait_until(late["role"] == "candidate", within=30.0)  # :44
-    await s.do(planc.partition(late, voter))  # :45
-    await s.do(planc.heal(voter))  # :46
-    await s.do(planc.slow(planc.links_to(early, voter), 1.0))  # :49
-    await s.wait_until(planc.status_of(voter)["term"] == term + 1, within=60.0)  # :50
-    await s.do(planc.partition(early, voter))  # :51
-    await s.do(planc.heal(late))  # :55
-    await s.do(planc.partition_one_way(late, voter))  # :56
-    await s.wait_until(  # :57
+
+    # > expect unanswered.status == 503
+    await s.expect(unanswered["status"] == 503)
+
+    # > partition voter -> late
+    await s.do(planc.partition_one_way(voter, late))
+
+    # > wait until late.role == "candidate" within 30s
+    await s.wait_until(late["role"] == "candidate", within=30.0)
+
+    # > partition late | voter
+    await s.do(planc.partition(late, voter))
+
+    # > heal voter
+    await s.do(planc.heal(voter))
+
+    # > slow links early -> voter by 1s
+    await s.do(planc.slow(planc.links_to(early, voter), 1.0))
+
+    # > wait until voter.status.term == term + 1 within 60s
+    await s.wait_until(planc.status_of(voter)["term"] == term + 1, within=60.0)
+
+    # > partition early | voter
+    await s.do(planc.partition(early, voter))
+
+    # > heal late
+    await s.do(planc.heal(late))
+
+    # > partition late -> voter
+    await s.do(planc.partition_one_way(late, voter))
+
+    # > wait until late.status.term == term + 1 or early.role == "follower" w...
+    await s.wait_until(
         planc.either(
             planc.status_of(late)["term"] == term + 1,
             early["role"] == "follower",
         ),
         within=60.0,
     )
-    await s.do(planc.crash(voter))  # :58
-    await s.do(planc.start(voter))  # :59
-    await s.do(planc.heal(late))  # :60
-    await s.wait(6.0)  # :62
-    await s.do(planc.heal())  # :63
-    await s.eventually(planc.count(planc.leaders(trio)) == 1, within=60.0)  # :64
+
+    # > crash voter
+    await s.do(planc.crash(voter))
+
+    # > start voter
+    await s.do(planc.start(voter))
+
+    # > heal late
+    await s.do(planc.heal(late))
+
+    # > wait 6s
+    await s.wait(6.0)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 60s count(leaders(trio)) == 1
+    await s.eventually(planc.count(planc.leaders(trio)) == 1, within=60.0)

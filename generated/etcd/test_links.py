@@ -4,36 +4,47 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Three etcd members on slow and lossy links" {
+PLAN = planc.plan(
     "Three etcd members on slow and lossy links",
     source="plans/etcd/links.plan",
     owner="storage team",
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "every link has 20 ms of latency" {
+@planc.scenario(
     PLAN,
     "every link has 20 ms of latency",
     clusters=[store],
@@ -44,9 +55,14 @@ registers = planc.workload(  # :16
     needs=["slow"],
 )
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :30
-    async with s.run(registers, seconds=10.0) as run:  # :31
-        run.at(  # :32
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 10s {
+    async with s.run(registers, seconds=10.0) as run:
+        # > at 1s slow links of all of store by 20ms for 8s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(store)),
@@ -54,13 +70,22 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
                 seconds=8.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :35
-    await s.expect(planc.history().is_("linearizable"))  # :36
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :37
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :38
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 90%
+    await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
-@planc.scenario(  # :41
+# > scenario "one packet in twenty is lost" {
+@planc.scenario(
     PLAN,
     "one packet in twenty is lost",
     clusters=[store],
@@ -71,9 +96,14 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     needs=["drop"],
 )
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :47
-    async with s.run(registers, seconds=10.0) as run:  # :48
-        run.at(  # :49
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 10s {
+    async with s.run(registers, seconds=10.0) as run:
+        # > at 1s drop 5% on links of all of store for 8s
+        run.at(
             1.0,
             planc.drop(
                 planc.links_of(planc.all_of(store)),
@@ -81,7 +111,15 @@ async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
                 seconds=8.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :52
-    await s.expect(planc.history().is_("linearizable"))  # :53
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :54
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :55
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 60%
+    await s.expect(planc.availability() >= planc.quantity("60%"))

@@ -4,36 +4,47 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Three etcd members under host faults" {
+PLAN = planc.plan(
     "Three etcd members under host faults",
     source="plans/etcd/machine.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Injects clock skew, slow and failing disks, and file descriptor exhaustion into unmodified processes.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=8,
     think=planc.quantity("130ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "the leader's clock is an hour ahead" {
+@planc.scenario(
     PLAN,
     "the leader's clock is an hour ahead",
     clusters=[store],
@@ -44,18 +55,27 @@ registers = planc.workload(  # :16
     needs=["skew"],
 )
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :30
-    async with s.run(registers, seconds=7.0) as run:  # :31
-        run.at(  # :32
-            2.0,
-            planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0),
-        )
-    await s.expect(planc.history().is_("linearizable"))  # :35
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :36
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :37
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 7s {
+    async with s.run(registers, seconds=7.0) as run:
+        # > at 2s skew leader(store) by 1h for 3s
+        run.at(2.0, planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 90%
+    await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
-@planc.scenario(  # :40
+# > scenario "every disk takes 100 ms longer to sync" {
+@planc.scenario(
     PLAN,
     "every disk takes 100 ms longer to sync",
     clusters=[store],
@@ -65,10 +85,17 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     needs=["slow_disk"],
 )
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :45
-    async with s.run(registers, seconds=8.0) as run:  # :46
-        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))  # :47
-    await s.expect(  # :50
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 8s {
+    async with s.run(registers, seconds=8.0) as run:
+        # > at 2s slow disk of store by 100ms for 3s
+        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))
+
+    # > expect p50 latency of write during faults >= 100ms
+    await s.expect(
         planc.latency(
             "p50",
             of="write",
@@ -76,7 +103,9 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
         )
         >= planc.quantity("100ms"),
     )
-    await s.expect(  # :51
+
+    # > expect p50 latency of write outside faults < 100ms
+    await s.expect(
         planc.latency(
             "p50",
             of="write",
@@ -84,11 +113,16 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
         )
         < planc.quantity("100ms"),
     )
-    await s.expect(planc.history().is_("linearizable"))  # :52
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :53
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :56
+# > scenario "a member that cannot sync stops, and the others continue" {
+@planc.scenario(
     PLAN,
     "a member that cannot sync stops, and the others continue",
     clusters=[store],
@@ -101,17 +135,33 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
 async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :62
-    bad = s.let("bad", planc.leader(store))  # :63
-    async with s.run(registers, seconds=9.0) as run:  # :64
-        run.at(2.0, planc.fail_fsync(bad, seconds=2.0))  # :65
-        run.at(5.0, planc.start(bad))  # :66
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :69
-    await s.expect(planc.history().is_("linearizable"))  # :70
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :71
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > let bad = leader(store)
+    bad = s.let("bad", planc.leader(store))
+
+    # > run registers for 9s {
+    async with s.run(registers, seconds=9.0) as run:
+        # > at 2s fail fsync of bad for 2s
+        run.at(2.0, planc.fail_fsync(bad, seconds=2.0))
+
+        # > at 5s start bad
+        run.at(5.0, planc.start(bad))
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :74
+# > scenario "a leader without free file descriptors still serves existin...
+@planc.scenario(
     PLAN,
     "a leader without free file descriptors still serves existing connections",
     clusters=[store],
@@ -124,9 +174,20 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
 async def test_a_leader_without_free_file_descriptors_still_serves(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :80
-    async with s.run(registers, seconds=6.0) as run:  # :81
-        run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))  # :82
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :85
-    await s.expect(planc.history().is_("linearizable"))  # :86
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :87
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 6s {
+    async with s.run(registers, seconds=6.0) as run:
+        # > at 2s exhaust files of leader(store) for 2s
+        run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

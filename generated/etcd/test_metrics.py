@@ -4,36 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd's metrics and log while its leader is killed" {
+PLAN = planc.plan(
     "etcd's metrics and log while its leader is killed",
     source="plans/etcd/metrics.plan",
     owner="storage team",
     tags=["etcd", "metrics"],
     severity="medium",
     about="Scrapes the Prometheus metrics twice a second and checks the log.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :9
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-registers = planc.workload(  # :15
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=4,
     think=planc.quantity("50ms"),
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :23
+# > scenario "metrics keep increasing, and no member crashes" {
+@planc.scenario(
     PLAN,
     "metrics keep increasing, and no member crashes",
     clusters=[store],
@@ -44,11 +54,20 @@ registers = planc.workload(  # :15
     needs=["crash", "of_metric"],
 )
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :29
-    async with s.run(registers, seconds=8.0) as run:  # :30
-        run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))  # :31
-    await s.expect(planc.availability_over_time() >= planc.quantity("40%"))  # :34
-    await s.expect(  # :35
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run registers for 8s {
+    async with s.run(registers, seconds=8.0) as run:
+        # > at 2s crash leader(store) for 2s
+        run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))
+
+    # > expect availability over time >= 40%
+    await s.expect(planc.availability_over_time() >= planc.quantity("40%"))
+
+    # > expect rate of metric "etcd_server_proposals_applied_total" of store ...
+    await s.expect(
         planc.of_metric(
             "rate",
             "etcd_server_proposals_applied_total",
@@ -57,7 +76,9 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         > 1.0,
     )
-    await s.expect(  # :36
+
+    # > expect increase of metric "etcd_server_proposals_committed_total" of ...
+    await s.expect(
         planc.of_metric(
             "increase",
             "etcd_server_proposals_committed_total",
@@ -65,7 +86,9 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         > 10,
     )
-    await s.expect(  # :37
+
+    # > expect increase of metric "etcd_server_leader_changes_seen_total" of ...
+    await s.expect(
         planc.of_metric(
             "increase",
             "etcd_server_leader_changes_seen_total",
@@ -73,7 +96,9 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         <= 20,
     )
-    await s.expect(  # :38
+
+    # > expect increase of metric "grpc_server_handled_total" with { grpc_cod...
+    await s.expect(
         planc.of_metric(
             "increase",
             "grpc_server_handled_total",
@@ -82,10 +107,16 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         )
         == 0,
     )
-    await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)  # :39
-    await s.expect(  # :40
+
+    # > expect max of metric "process_open_fds" of store < 200
+    await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)
+
+    # > expect no log line matches "^panic:|^fatal error:|WARNING: DATA RACE"
+    await s.expect(
         planc.no_log_line_matches("^panic:|^fatal error:|WARNING: DATA RACE"),
     )
-    await s.expect(  # :41
+
+    # > expect no log line matches "\"level\":\"(fatal|panic)\"" ignoring case
+    await s.expect(
         planc.no_log_line_matches('"level":"(fatal|panic)"', ignoring_case=True),
     )

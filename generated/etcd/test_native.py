@@ -4,29 +4,36 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd through its native gRPC API, with faults on the peer port" {
+PLAN = planc.plan(
     "etcd through its native gRPC API, with faults on the peer port",
     source="plans/etcd/native.plan",
     owner="storage team",
     tags=["consensus", "etcd", "grpc"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :9
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-native = planc.client(  # :15
+# > client native over grpc "systems/etcd.proto" on port client {
+native = planc.client(
     "native",
     over="grpc",
     port="client",
     operations=[
-        planc.operation(  # :16
+        # > read(k) grpc KV.Range { key: k } returns message.kvs[0].value or none
+        planc.operation(
             "read",
             ["k"],
             planc.request(
@@ -38,7 +45,8 @@ native = planc.client(  # :15
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(  # :17
+        # > write(k, v) grpc KV.Put { key: k, value: v } returns message.header.r...
+        planc.operation(
             "write",
             ["k", "v"],
             planc.request(
@@ -50,7 +58,8 @@ native = planc.client(  # :15
             ),
             returns=planc.var("message")["header"]["revision"],
         ),
-        planc.operation(  # :18
+        # > cas(k, old, new) grpc KV.Txn {
+        planc.operation(
             "cas",
             ["k", "old", "new"],
             planc.request(
@@ -95,12 +104,14 @@ native = planc.client(  # :15
     route="any",
 )
 
-member = planc.client(  # :26
+# > client member over grpc "systems/etcd.proto" on port client {
+member = planc.client(
     "member",
     over="grpc",
     port="client",
     operations=[
-        planc.operation(  # :27
+        # > local(k) grpc KV.Range { key: k, serializable: true } returns message...
+        planc.operation(
             "local",
             ["k"],
             planc.request(
@@ -112,7 +123,8 @@ member = planc.client(  # :26
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        planc.operation(  # :28
+        # > past(k, revision) grpc KV.Range { key: k, revision: revision } return...
+        planc.operation(
             "past",
             ["k", "revision"],
             planc.request(
@@ -126,7 +138,8 @@ member = planc.client(  # :26
             ),
             returns=planc.var("message")["kvs"][0]["value"],
         ),
-        planc.operation(  # :29
+        # > since(k, revision) grpc Watch.Watch { create_request: { key: k, start...
+        planc.operation(
             "since",
             ["k", "revision"],
             planc.request(
@@ -148,7 +161,8 @@ member = planc.client(  # :26
             ),
             returns=planc.var("message")["events"]["kv"]["value"],
         ),
-        planc.operation(  # :30
+        # > follow(k) grpc Watch.Watch { create_request: { key: k, start_revision...
+        planc.operation(
             "follow",
             ["k"],
             planc.request(
@@ -174,17 +188,23 @@ member = planc.client(  # :26
     ],
 )
 
-registers = planc.workload(  # :33
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=native,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-watched = planc.workload(  # :41
+# > workload watched on store {
+watched = planc.workload(
     "watched",
     on=store,
     client=native,
@@ -195,7 +215,8 @@ watched = planc.workload(  # :41
 )
 
 
-@planc.scenario(  # :49
+# > scenario "the native API and the JSON gateway show the same data" {
+@planc.scenario(
     PLAN,
     "the native API and the JSON gateway show the same data",
     clusters=[store],
@@ -206,18 +227,32 @@ watched = planc.workload(  # :41
 async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :54
-    await s.wait_until(  # :55
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > wait until call native.write("colour", "red") on n1 within 10s
+    await s.wait_until(
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=10.0,
     )
-    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))  # :56
-    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))  # :57
-    revision = await s.call(etcd.admin, "revision", on=planc.node(store, "n2"))  # :58
-    await s.expect(first == "red")  # :60
-    await s.expect(  # :61
+
+    # > let first = call kv.read("colour") on n2
+    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))
+
+    # > call kv.write("colour", "grün") on n2
+    await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))
+
+    # > let revision = call admin.revision() on n2
+    revision = await s.call(etcd.admin, "revision", on=planc.node(store, "n2"))
+
+    # > expect first == "red"
+    await s.expect(first == "red")
+
+    # > expect call member.past("colour", revision) on n3 has message.kvs[0]....
+    await s.expect(
         planc.answers(
             planc.do_call(
                 member,
@@ -229,7 +264,9 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["kvs"][0]["value"] == "grün",
         ),
     )
-    await s.expect(  # :62
+
+    # > expect call member.since("colour", revision) on n3 has message.events...
+    await s.expect(
         planc.answers(
             planc.do_call(
                 member,
@@ -241,7 +278,9 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
             planc.var("message")["events"]["kv"]["value"] == ["grün"],
         ),
     )
-    await s.expect(  # :63
+
+    # > expect call member.past("colour", revision + 1000) on n3 has code == ...
+    await s.expect(
         planc.answers(
             planc.do_call(
                 member,
@@ -255,7 +294,8 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
 
-@planc.scenario(  # :66
+# > scenario "a member without its peer port still serves clients, but on...
+@planc.scenario(
     PLAN,
     "a member without its peer port still serves clients, but only its old data",
     clusters=[store],
@@ -267,14 +307,20 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :71
+
+    # > wait until call native.write("colour", "red") on n1 within 20s
+    await s.wait_until(
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
         within=20.0,
     )
-    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))  # :72
-    await s.wait_until(  # :73
+
+    # > isolate n1 on port peer
+    await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))
+
+    # > wait until call native.write("colour", "green") on n2 within 20s
+    await s.wait_until(
         planc.succeeds(
             planc.do_call(
                 native,
@@ -286,14 +332,20 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
         ),
         within=20.0,
     )
-    await s.expect(  # :75
+
+    # > expect call member.local("colour") on n1 has message.kvs[0].value == ...
+    await s.expect(
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "red",
         ),
     )
-    await s.do(planc.heal())  # :76
-    await s.eventually(  # :77
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 20s call member.local("colour") on n1 has message.k...
+    await s.eventually(
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "green",
@@ -302,7 +354,8 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     )
 
 
-@planc.scenario(  # :80
+# > scenario "the leader loses its peer port under load" {
+@planc.scenario(
     PLAN,
     "the leader loses its peer port under load",
     clusters=[store],
@@ -313,9 +366,14 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     needs=["isolate", "on_port", "slow"],
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :86
-    async with s.run(registers, seconds=9.0) as run:  # :87
-        run.at(  # :88
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 9s {
+    async with s.run(registers, seconds=9.0) as run:
+        # > at 1s slow links of all of store by 10ms on port peer for 1s
+        run.at(
             1.0,
             planc.on_port(
                 "peer",
@@ -326,15 +384,22 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
                 ),
             ),
         )
-        run.at(  # :89
+
+        # > at 3s isolate leader(store) on port peer for 3s
+        run.at(
             3.0,
             planc.on_port("peer", planc.isolate(planc.leader(store), seconds=3.0)),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :92
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :96
+# > scenario "watches deliver every write in order while members fail" {
+@planc.scenario(
     PLAN,
     "watches deliver every write in order while members fail",
     clusters=[store],
@@ -346,14 +411,23 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
 async def test_watches_deliver_every_write_in_order_while_members_fail(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :101
-    async with s.run(watched, seconds=9.0) as run:  # :102
-        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))  # :103
-        run.at(  # :104
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run watched for 9s {
+    async with s.run(watched, seconds=9.0) as run:
+        # > at 1s crash leader(store) for 2s
+        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))
+
+        # > at 5s isolate any 1 of followers(store) on port peer for 2s
+        run.at(
             5.0,
             planc.on_port(
                 "peer",
                 planc.isolate(planc.any_of(1, planc.followers(store)), seconds=2.0),
             ),
         )
-    await s.expect(planc.history().is_("watch-complete"))  # :107
+
+    # > expect history is watch-complete
+    await s.expect(planc.history().is_("watch-complete"))

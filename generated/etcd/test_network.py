@@ -4,46 +4,61 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Three etcd members under network partitions" {
+PLAN = planc.plan(
     "Three etcd members under network partitions",
     source="plans/etcd/network.plan",
     owner="storage team",
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-hearsay = planc.workload(  # :25
+# > workload hearsay on store {
+hearsay = planc.workload(
     "hearsay",
     on=store,
     client=etcd.serializable_kv,
     clients=6,
     think=planc.quantity("70ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(4, "uniform"),
 )
 
 
-@planc.scenario(  # :33
+# > scenario "the leader is cut off" {
+@planc.scenario(
     PLAN,
     "the leader is cut off",
     clusters=[store],
@@ -54,25 +69,35 @@ hearsay = planc.workload(  # :25
     needs=["partition"],
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :39
-    term = s.let(  # :40
-        "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
-    )
-    async with s.run(registers, seconds=12.0) as run:  # :41
-        run.at(  # :42
-            2.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=4.0),
-        )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :45
-    await s.expect(  # :46
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > let term = max(nodes(store).status.raftTerm)
+    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+
+    # > run registers for 12s {
+    async with s.run(registers, seconds=12.0) as run:
+        # > at 2s partition leader(store) | others for 4s
+        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect max(nodes(store).status.raftTerm) > term
+    await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :47
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :48
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :51
+# > scenario "the leader can receive from its followers but cannot send t...
+@planc.scenario(
     PLAN,
     "the leader can receive from its followers but cannot send to them",
     clusters=[store],
@@ -85,25 +110,38 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :57
-    term = s.let(  # :58
-        "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
-    )
-    async with s.run(registers, seconds=12.0) as run:  # :59
-        run.at(  # :60
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > let term = max(nodes(store).status.raftTerm)
+    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+
+    # > run registers for 12s {
+    async with s.run(registers, seconds=12.0) as run:
+        # > at 2s partition leader(store) -> others for 4s
+        run.at(
             2.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :63
-    await s.expect(  # :64
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect max(nodes(store).status.raftTerm) > term
+    await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :65
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :66
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :69
+# > scenario "two members are connected only through the third" {
+@planc.scenario(
     PLAN,
     "two members are connected only through the third",
     clusters=[store],
@@ -116,16 +154,30 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
 async def test_two_members_are_connected_only_through_the_third(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :75
-    async with s.run(registers, seconds=10.0) as run:  # :76
-        run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))  # :77
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :80
-    await s.expect(planc.history().is_("linearizable"))  # :81
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :82
-    await s.expect(planc.availability() >= planc.quantity("30%"))  # :83
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > run registers for 10s {
+    async with s.run(registers, seconds=10.0) as run:
+        # > at 2s bridge through n3 for 4s
+        run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 30%
+    await s.expect(planc.availability() >= planc.quantity("30%"))
 
 
-@planc.scenario(  # :86
+# > scenario "an isolated member serves stale reads, and the checker dete...
+@planc.scenario(
     PLAN,
     "an isolated member serves stale reads, and the checker detects them",
     clusters=[store],
@@ -137,9 +189,14 @@ async def test_two_members_are_connected_only_through_the_third(
 async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :91
-    async with s.run(hearsay, seconds=9.0) as run:  # :92
-        run.at(  # :93
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run hearsay for 9s {
+    async with s.run(hearsay, seconds=9.0) as run:
+        # > at 2s partition any 1 of followers(store) | others for 4s
+        run.at(
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -147,6 +204,12 @@ async def test_an_isolated_member_serves_stale_reads_and_the_checker(
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :96
-    await s.expect(planc.history().is_not("linearizable"))  # :97
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :98
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

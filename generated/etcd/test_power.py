@@ -4,36 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd survives full disks and power loss" {
+PLAN = planc.plan(
     "etcd survives full disks and power loss",
     source="plans/etcd/power.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="critical",
     about="Acknowledged writes are on disk, and a member that cannot write does no harm.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"read": 0.4, "write": 0.6},
+    mix={
+        "read": 0.4,
+        "write": 0.6,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "all members lose power at once" {
+@planc.scenario(
     PLAN,
     "all members lose power at once",
     clusters=[store],
@@ -44,19 +54,36 @@ registers = planc.workload(  # :16
     needs=["lose_unsynced", "start"],
 )
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :30
-    async with s.run(registers, seconds=3.0):  # :31
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run registers for 3s
+    async with s.run(registers, seconds=3.0):
         pass
-    await s.do(planc.lose_unsynced(planc.all_of(store)))  # :32
-    await s.do(planc.start(planc.all_of(store)))  # :33
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :34
-    async with s.run(registers, seconds=2.0):  # :35
+
+    # > lose unsynced writes of all of store
+    await s.do(planc.lose_unsynced(planc.all_of(store)))
+
+    # > start all of store
+    await s.do(planc.start(planc.all_of(store)))
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run registers for 2s
+    async with s.run(registers, seconds=2.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :37
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :38
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :41
+# > scenario "the leader's disk is full" {
+@planc.scenario(
     PLAN,
     "the leader's disk is full",
     clusters=[store],
@@ -67,9 +94,20 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     needs=["fill_disk"],
 )
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :47
-    bad = s.let("bad", planc.leader(store))  # :48
-    async with s.run(registers, seconds=8.0) as run:  # :49
-        run.at(2.0, planc.fill_disk(bad, seconds=3.0))  # :50
-    await s.expect(planc.history().is_("linearizable"))  # :53
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :54
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > let bad = leader(store)
+    bad = s.let("bad", planc.leader(store))
+
+    # > run registers for 8s {
+    async with s.run(registers, seconds=8.0) as run:
+        # > at 2s fill disk of bad for 3s
+        run.at(2.0, planc.fill_disk(bad, seconds=3.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,25 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "An etcd database that has outgrown its quota" {
+PLAN = planc.plan(
     "An etcd database that has outgrown its quota",
     source="plans/etcd/quota.plan",
     owner="storage team",
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Under the NOSPACE alarm, etcd refuses writes and serves reads until an operator frees space.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300, "quota_bytes": 500000},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+        "quota_bytes": 500000,
+    },
 )
 
-bulk = planc.workload(  # :17
+# > workload bulk on store {
+bulk = planc.workload(
     "bulk",
     on=store,
     client=etcd.kv,
@@ -33,18 +40,23 @@ bulk = planc.workload(  # :17
     values=planc.sized(planc.quantity("8KiB")),
 )
 
-registers = planc.workload(  # :26
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=4,
     think=planc.quantity("100ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :34
+# > scenario "writes are refused until an operator frees space" {
+@planc.scenario(
     PLAN,
     "writes are refused until an operator frees space",
     clusters=[store],
@@ -56,40 +68,70 @@ registers = planc.workload(  # :26
 async def test_writes_are_refused_until_an_operator_frees_space(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :40
-    async with s.run(bulk, seconds=3.0):  # :41
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run bulk for 3s
+    async with s.run(bulk, seconds=3.0):
         pass
-    for n in await s.each(planc.nodes_of(store)):  # :42
-        await s.eventually(  # :43
-            planc.len_(planc.status_of(n)["errors"]) > 0,
-            within=2.0,
-        )
-    refused = await s.http(  # :45
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > eventually within 2s len(n.status.errors) > 0
+        await s.eventually(planc.len_(planc.status_of(n)["errors"]) > 0, within=2.0)
+
+    # > let refused = http POST "{url(n1, client)}/v3/kv/put" json { key: bas...
+    refused = await s.http(
         "POST",
         planc.text(planc.url(planc.node(store, "n1"), "client"), "/v3/kv/put"),
         json=planc.record({"key": planc.base64("k"), "value": planc.base64("v")}),
     )
-    await s.expect(refused["status"] != 200)  # :46
-    await s.expect(planc.contains(refused["text"], "database space exceeded"))  # :47
-    await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))  # :48
-    newest = await s.call(etcd.admin, "revision", on=planc.node(store, "n1"))  # :50
-    await s.call(etcd.admin, "compact", newest, on=planc.node(store, "n1"))  # :51
-    for n in await s.each(planc.nodes_of(store)):  # :52
-        await s.call(etcd.admin, "defragment", on=n)  # :53
-    for n in await s.each(planc.nodes_of(store)):  # :55
-        await s.call(  # :56
+
+    # > expect refused.status != 200
+    await s.expect(refused["status"] != 200)
+
+    # > expect refused.text contains "database space exceeded"
+    await s.expect(planc.contains(refused["text"], "database space exceeded"))
+
+    # > call kv.read("k") on n1
+    await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))
+
+    # > let newest = call admin.revision() on n1
+    newest = await s.call(etcd.admin, "revision", on=planc.node(store, "n1"))
+
+    # > call admin.compact(newest) on n1
+    await s.call(etcd.admin, "compact", newest, on=planc.node(store, "n1"))
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > call admin.defragment() on n
+        await s.call(etcd.admin, "defragment", on=n)
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > call admin.disarm(n.status.member) on n1
+        await s.call(
             etcd.admin,
             "disarm",
             planc.status_of(n)["member"],
             on=planc.node(store, "n1"),
         )
-    for n in await s.each(planc.nodes_of(store)):  # :58
-        await s.eventually(  # :59
-            planc.len_(planc.status_of(n)["errors"]) == 0,
-            within=2.0,
-        )
-    async with s.run(registers, seconds=2.0):  # :61
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > eventually within 2s len(n.status.errors) == 0
+        await s.eventually(planc.len_(planc.status_of(n)["errors"]) == 0, within=2.0)
+
+    # > run registers for 2s
+    async with s.run(registers, seconds=2.0):
         pass
-    await s.expect(planc.availability(of="read") >= planc.quantity("99%"))  # :63
-    await s.expect(planc.history().is_("linearizable"))  # :64
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :65
+
+    # > expect availability of read >= 99%
+    await s.expect(planc.availability(of="read") >= planc.quantity("99%"))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

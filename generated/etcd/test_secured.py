@@ -4,32 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd with certificates and passwords" {
+PLAN = planc.plan(
     "etcd with certificates and passwords",
     source="plans/etcd/secured.plan",
     owner="storage team",
     tags=["consensus", "etcd", "security"],
     severity="high",
     about="Uses TLS for peers and clients, with a certificate authority created for the run, and a token for each client.",
-    version=3,
+    version=4,
 )
 
 secured_etcd = planc.library("systems/secured_etcd.py")
 
-store = planc.cluster("store", planc.nodes(3, secured_etcd.secured_etcd))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(3, secured_etcd.secured_etcd),
+)
 
-registers = planc.workload(  # :14
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=secured_etcd.kv,
     clients=6,
     think=planc.quantity("50ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "the leader is killed, and only authenticated clients are se...
+@planc.scenario(
     PLAN,
     "the leader is killed, and only authenticated clients are served",
     clusters=[store],
@@ -42,29 +53,61 @@ registers = planc.workload(  # :14
 async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)  # :28
-    for name in await s.each(["root", "alice"]):  # :29
-        await s.call(secured_etcd.operator, "add_user", name, "in wonderland")  # :30
-        await s.call(secured_etcd.operator, "add_role", name)  # :31
-        await s.call(secured_etcd.operator, "grant", name, name)  # :32
-    await s.call(secured_etcd.operator, "allow", "alice", "a", "y")  # :34
-    await s.call(secured_etcd.operator, "enable")  # :35
-    async with s.run(registers, seconds=4.0) as run:  # :37
-        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))  # :38
-    for asked in await s.each(planc.nodes_of(store)):  # :41
-        nobody = await s.call(secured_etcd.stranger, "read", "k1", on=asked)  # :42
-        await s.expect(nobody["error"] == "400")  # :43
-    elsewhere = await s.call(secured_etcd.kv, "read", "zoo")  # :45
-    await s.expect(elsewhere["error"] == "403")  # :46
-    old = await s.call(secured_etcd.latecomer, "read", "k1")  # :47
-    await s.expect(  # :48
-        planc.contains(old["error"], "does not speak this version of TLS"),
-    )
-    await s.expect(planc.history().is_("linearizable"))  # :49
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :50
+
+    # > wait until count(leaders(store)) >= 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+
+    # > for name in ["root", "alice"] {
+    for name in await s.each(["root", "alice"]):
+        # > call operator.add_user(name, "in wonderland")
+        await s.call(secured_etcd.operator, "add_user", name, "in wonderland")
+
+        # > call operator.add_role(name)
+        await s.call(secured_etcd.operator, "add_role", name)
+
+        # > call operator.grant(name, name)
+        await s.call(secured_etcd.operator, "grant", name, name)
+
+    # > call operator.allow("alice", "a", "y")
+    await s.call(secured_etcd.operator, "allow", "alice", "a", "y")
+
+    # > call operator.enable()
+    await s.call(secured_etcd.operator, "enable")
+
+    # > run registers for 4s {
+    async with s.run(registers, seconds=4.0) as run:
+        # > at 1s crash leader(store) for 1s
+        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
+
+    # > for asked in nodes(store) {
+    for asked in await s.each(planc.nodes_of(store)):
+        # > let nobody = call stranger.read("k1") on asked
+        nobody = await s.call(secured_etcd.stranger, "read", "k1", on=asked)
+
+        # > expect nobody.error == "400"
+        await s.expect(nobody["error"] == "400")
+
+    # > let elsewhere = call kv.read("zoo")
+    elsewhere = await s.call(secured_etcd.kv, "read", "zoo")
+
+    # > expect elsewhere.error == "403"
+    await s.expect(elsewhere["error"] == "403")
+
+    # > let old = call latecomer.read("k1")
+    old = await s.call(secured_etcd.latecomer, "read", "k1")
+
+    # > expect old.error contains "does not speak this version of TLS"
+    await s.expect(planc.contains(old["error"], "does not speak this version of TLS"))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :53
+# > scenario "only clients with a certificate are served" {
+@planc.scenario(
     PLAN,
     "only clients with a certificate are served",
     catches=["trusting"],
@@ -72,14 +115,22 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     only_on=["local", "docker"],
 )
 async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> None:
-    strict = await s.cluster(  # :57
+
+    # > cluster strict {
+    strict = await s.cluster(
         "strict",
         planc.nodes(1, secured_etcd.secured_etcd),
         set={"knows_clients": True},
     )
-    known = await s.call(secured_etcd.member, "read", "k1", on=strict)  # :62
-    await s.expect(known["outcome"] == "ok")  # :63
-    nobody = await s.call(secured_etcd.stranger, "read", "k1")  # :64
-    await s.expect(  # :65
-        planc.contains(nobody["error"], "the server wants a certificate"),
-    )
+
+    # > let known = call member.read("k1") on strict
+    known = await s.call(secured_etcd.member, "read", "k1", on=strict)
+
+    # > expect known.outcome == "ok"
+    await s.expect(known["outcome"] == "ok")
+
+    # > let nobody = call stranger.read("k1")
+    nobody = await s.call(secured_etcd.stranger, "read", "k1")
+
+    # > expect nobody.error contains "the server wants a certificate"
+    await s.expect(planc.contains(nobody["error"], "the server wants a certificate"))

@@ -4,38 +4,45 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd keeps its throughput as it grows" {
+PLAN = planc.plan(
     "etcd keeps its throughput as it grows",
     source="plans/etcd/sizes.plan",
     owner="storage team",
     tags=["consensus", "etcd", "exclusive"],
     severity="medium",
     about="Measures etcd at several cluster sizes, on disks that take 3 ms to sync, and with remote members.",
-    version=3,
+    version=4,
 )
 
 growing_etcd = planc.library("systems/growing_etcd.py")
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :11
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, growing_etcd.member, zone="home"),
     planc.nodes(4, growing_etcd.member, name="far", zone="abroad", spare=True),
 )
 
-registers = planc.workload(  # :16
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=16,
     rate=200.0,
-    mix={"read": 0.1, "write": 0.9},
+    mix={
+        "read": 0.1,
+        "write": 0.9,
+    },
     keys=planc.keys(20, "uniform"),
     nodes=planc.leader(store),
 )
 
 
-@planc.scenario(  # :25
+# > scenario "{size} members serve 100 operations a second within 50 ms" ...
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("size"),
@@ -47,25 +54,39 @@ registers = planc.workload(  # :16
     only_on=["local", "docker"],
     needs=["slow_disk"],
 )
-@planc.for_values("size", [3, 5, 7])  # :25
+# ^
+@planc.for_values("size", [3, 5, 7])
 async def test_members_serve_100_operations_a_second_within_50_ms(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    store = await s.cluster(  # :30
+
+    # > cluster store {
+    store = await s.cluster(
         "store",
         planc.nodes(size, growing_etcd.member),
         set={"founders": size},
     )
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :35
-    await s.do(planc.slow_disk(store, planc.quantity("3ms")))  # :36
-    async with s.run(registers, seconds=4.0):  # :37
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > slow disk of store by 3ms
+    await s.do(planc.slow_disk(store, planc.quantity("3ms")))
+
+    # > run registers for 4s
+    async with s.run(registers, seconds=4.0):
         pass
-    await s.expect(planc.throughput() > 100.0)  # :38
-    await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :39
+
+    # > expect throughput > 100/s
+    await s.expect(planc.throughput() > 100.0)
+
+    # > expect p95 latency < 50ms
+    await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
-@planc.scenario(  # :44
+# > scenario "the largest cluster that responds within 50 ms has at least...
+@planc.scenario(
     PLAN,
     "the largest cluster that responds within 50 ms has at least one remote member",
     clusters=[store],
@@ -78,35 +99,61 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :50
-    await s.do(planc.slow_disk(planc.zone("home", store), planc.quantity("3ms")))  # :51
-    await s.do(  # :52
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > slow disk of zone home of store by 3ms
+    await s.do(planc.slow_disk(planc.zone("home", store), planc.quantity("3ms")))
+
+    # > slow links of zone abroad of store by 40ms
+    await s.do(
         planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("40ms")),
     )
-    async for size in s.find_largest("size", [4, 5, 6, 7]):  # :53
-        for n in await s.each(planc.spares(store)):  # :54
-            if await s.when(  # :55
-                planc.both(n["index"] <= size, planc.negate(n["running"])),
-            ):
-                await s.do(planc.start(n))  # :56
-                await s.wait_until(planc.is_ready(n), within=15.0)  # :57
-            if await s.when(planc.both(n["index"] > size, n["running"])):  # :59
-                leaving = s.let("leaving", planc.status_of(n)["member"])  # :60
-                await s.do(planc.crash(n))  # :61
-                await s.call(  # :62
+
+    # > for size in [4, 5, 6, 7] find largest {
+    async for size in s.find_largest("size", [4, 5, 6, 7]):
+        # > for n in spares(store) {
+        for n in await s.each(planc.spares(store)):
+            # > when n.index <= size and not n.running {
+            if await s.when(planc.both(n["index"] <= size, planc.negate(n["running"]))):
+                # > start n
+                await s.do(planc.start(n))
+
+                # > wait until ready(n) within 15s
+                await s.wait_until(planc.is_ready(n), within=15.0)
+
+            # > when n.index > size and n.running {
+            if await s.when(planc.both(n["index"] > size, n["running"])):
+                # > let leaving = n.status.member
+                leaving = s.let("leaving", planc.status_of(n)["member"])
+
+                # > crash n
+                await s.do(planc.crash(n))
+
+                # > call membership.remove(leaving) on leader(store)
+                await s.call(
                     growing_etcd.membership,
                     "remove",
                     leaving,
                     on=planc.leader(store),
                 )
-        await s.wait_until(  # :65
+
+        # > wait until call membership.size() on leader(store) has value == size ...
+        await s.wait_until(
             planc.answers(
                 planc.do_call(growing_etcd.membership, "size", on=planc.leader(store)),
                 planc.var("value") == size,
             ),
             within=5.0,
         )
-        async with s.run(registers, seconds=3.0):  # :66
+
+        # > run registers for 3s
+        async with s.run(registers, seconds=3.0):
             pass
-        await s.expect(planc.throughput() > 100.0)  # :67
-        await s.expect(planc.latency("p95") < planc.quantity("50ms"))  # :68
+
+        # > expect throughput > 100/s
+        await s.expect(planc.throughput() > 100.0)
+
+        # > expect p95 latency < 50ms
+        await s.expect(planc.latency("p95") < planc.quantity("50ms"))

@@ -4,37 +4,46 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "One Byzantine juror in four cannot change the decision" {
+PLAN = planc.plan(
     "One Byzantine juror in four cannot change the decision",
     source="plans/faults/byzantine.plan",
     owner="trust team",
     tags=["byzantine"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 jury_2 = planc.library("systems/jury.py")
 
-jury = planc.cluster(  # :9
+# > cluster jury {
+jury = planc.cluster(
     "jury",
     planc.nodes(2, jury_2.juror, name="east", zone="east"),
     planc.nodes(2, jury_2.juror, name="west", zone="west"),
 )
 
 
-def one_is_dishonest(who: planc.Expr) -> planc.Action:  # :14
-    return planc.fault(  # :14
+# > fault one_is_dishonest(who) {
+def one_is_dishonest(who: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "one_is_dishonest",
-        planc.pick(  # :15
+        # > pick one {
+        planc.pick(
             1,
-            planc.weight(1, planc.lie(who, seconds=2.0)),  # :16
-            planc.weight(1, planc.equivocate(who, seconds=2.0)),  # :17
-            planc.weight(1, planc.replay(who, seconds=2.0)),  # :18
+            # > weight 1 make who lie for 2s
+            planc.weight(1, planc.lie(who, seconds=2.0)),
+            # > weight 1 make who equivocate for 2s
+            planc.weight(1, planc.equivocate(who, seconds=2.0)),
+            # > weight 1 make who replay for 2s
+            planc.weight(1, planc.replay(who, seconds=2.0)),
         ),
     )
 
 
-@planc.scenario(  # :22
+# > scenario "a juror that lies, equivocates or replays messages is outvo...
+@planc.scenario(
     PLAN,
     "a juror that lies, equivocates or replays messages is outvoted",
     clusters=[jury],
@@ -45,40 +54,52 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:  # :14
 async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     s: planc.Scenario,
 ) -> None:
-    await s.do(planc.lie(planc.node(jury, "west2")))  # :26
-    first_verdict = await s.call(  # :27
-        jury_2.clerk,
-        "verdict",
-        on=planc.node(jury, "east1"),
-    )
-    await s.expect(first_verdict == 42)  # :28
-    await s.expect(  # :29
-        planc.status_of(planc.node(jury, "west2"))["dishonest"] == ["lie"],
-    )
-    await s.do(planc.heal(planc.node(jury, "west2")))  # :30
-    await s.do(planc.equivocate(planc.node(jury, "west2")))  # :32
-    second_verdict = await s.call(  # :33
-        jury_2.clerk,
-        "verdict",
-        on=planc.node(jury, "east1"),
-    )
-    await s.expect(second_verdict == 42)  # :34
-    await s.do(planc.heal())  # :35
-    await s.do(planc.replay(planc.node(jury, "west2")))  # :37
-    third_verdict = await s.call(  # :38
-        jury_2.clerk,
-        "verdict",
-        on=planc.node(jury, "east1"),
-    )
-    await s.expect(third_verdict == 42)  # :39
-    await s.do(planc.heal())  # :40
-    await s.eventually(  # :41
-        planc.role(planc.node(jury, "west2")) == "honest",
-        within=2.0,
-    )
+
+    # > make jury.west2 lie
+    await s.do(planc.lie(planc.node(jury, "west2")))
+
+    # > let first_verdict = call clerk.verdict() on jury.east1
+    first_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+
+    # > expect first_verdict == 42
+    await s.expect(first_verdict == 42)
+
+    # > expect jury.west2.status.dishonest == ["lie"]
+    await s.expect(planc.status_of(planc.node(jury, "west2"))["dishonest"] == ["lie"])
+
+    # > heal jury.west2
+    await s.do(planc.heal(planc.node(jury, "west2")))
+
+    # > make jury.west2 equivocate
+    await s.do(planc.equivocate(planc.node(jury, "west2")))
+
+    # > let second_verdict = call clerk.verdict() on jury.east1
+    second_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+
+    # > expect second_verdict == 42
+    await s.expect(second_verdict == 42)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > make jury.west2 replay
+    await s.do(planc.replay(planc.node(jury, "west2")))
+
+    # > let third_verdict = call clerk.verdict() on jury.east1
+    third_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+
+    # > expect third_verdict == 42
+    await s.expect(third_verdict == 42)
+
+    # > heal all
+    await s.do(planc.heal())
+
+    # > eventually within 2s role(jury.west2) == "honest"
+    await s.eventually(planc.role(planc.node(jury, "west2")) == "honest", within=2.0)
 
 
-@planc.scenario(  # :44
+# > scenario "a silent juror does not block the decision" {
+@planc.scenario(
     PLAN,
     "a silent juror does not block the decision",
     clusters=[jury],
@@ -86,15 +107,39 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     needs=["corrupt_messages", "equivocate", "isolate", "lie", "replay", "silence"],
 )
 async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> None:
-    await s.do(planc.silence(planc.node(jury, "west1")))  # :48
-    heard = await s.call(jury_2.clerk, "heard", on=planc.node(jury, "east1"))  # :49
-    await s.expect(heard == 3)  # :50
-    await s.do(planc.heal())  # :51
-    await s.do(planc.corrupt_messages(planc.node(jury, "west1"), seconds=1.0))  # :53
-    await s.do(planc.isolate(planc.zone("west", jury)))  # :54
-    alone = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))  # :55
-    await s.expect(alone == None)  # :56
-    await s.do(planc.heal())  # :57
-    await s.do(one_is_dishonest(planc.node(jury, "east2")))  # :58
-    again = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))  # :59
-    await s.expect(again == 42)  # :60
+
+    # > silence jury.west1
+    await s.do(planc.silence(planc.node(jury, "west1")))
+
+    # > let heard = call clerk.heard() on jury.east1
+    heard = await s.call(jury_2.clerk, "heard", on=planc.node(jury, "east1"))
+
+    # > expect heard == 3
+    await s.expect(heard == 3)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > corrupt messages of jury.west1 for 1s
+    await s.do(planc.corrupt_messages(planc.node(jury, "west1"), seconds=1.0))
+
+    # > isolate zone west of jury
+    await s.do(planc.isolate(planc.zone("west", jury)))
+
+    # > let alone = call clerk.verdict() on jury.east1
+    alone = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+
+    # > expect alone == none
+    await s.expect(alone == None)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > one_is_dishonest(jury.east2)
+    await s.do(one_is_dishonest(planc.node(jury, "east2")))
+
+    # > let again = call clerk.verdict() on jury.east1
+    again = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+
+    # > expect again == 42
+    await s.expect(again == 42)

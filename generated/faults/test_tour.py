@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Every fault of the language, once" {
+PLAN = planc.plan(
     "Every fault of the language, once",
     source="plans/faults/tour.plan",
     owner="test tools",
@@ -12,15 +13,17 @@ PLAN = planc.plan(  # :1
     severity="low",
     about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
-    version=3,
+    version=4,
 )
 
 raft = planc.library("../consensus/systems/raft.py")
 directory = planc.library("systems/directory.py")
 
-soon = planc.let("soon", 5.0)  # :15
+# > let soon = 5s
+soon = planc.let("soon", 5.0)
 
-store = planc.cluster(  # :17
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(5, raft.raft_kv),
     set={"snapshot_every": 200},
@@ -33,22 +36,32 @@ store = planc.cluster(  # :17
     retransmit=planc.quantity("200ms"),
 )
 
-registers = planc.workload(  # :24
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=50.0,
-    mix={"read": 0.5, "write": 0.4, "cas": 0.1},
+    mix={
+        "read": 0.5,
+        "write": 0.4,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "zipf", 1.1),
     values=planc.sized(10, planc.quantity("1KiB")),
     timeout=2.0,
 )
 
-desks = planc.cluster("desks", planc.nodes(2, directory.directory, name="desk"))  # :34
+# > cluster desks {
+desks = planc.cluster(
+    "desks",
+    planc.nodes(2, directory.directory, name="desk"),
+)
 
 
-@planc.scenario(  # :38
+# > scenario "node faults" {
+@planc.scenario(
     PLAN,
     "node faults",
     clusters=[store],
@@ -56,35 +69,61 @@ desks = planc.cluster("desks", planc.nodes(2, directory.directory, name="desk"))
     needs=["crash", "pause", "restart", "resume", "start", "stop"],
 )
 async def test_node_faults(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :41
-    async with s.run(registers, seconds=20.0) as run:  # :42
-        run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))  # :43
-        run.at(3.0, planc.stop(planc.node(store, "n2"), seconds=1.0))  # :44
-        run.at(5.0, planc.restart(planc.node(store, "n3")))  # :45
-        run.at(  # :46
-            7.0,
-            planc.pause(planc.any_of(1, planc.followers(store)), seconds=1.0),
-        )
-        run.at(  # :47
+
+    # > wait until count(leaders(store)) == 1 within soon
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 20s {
+    async with s.run(registers, seconds=20.0) as run:
+        # > at 1s crash any 1 of store for 1s
+        run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))
+
+        # > at 3s stop n2 for 1s
+        run.at(3.0, planc.stop(planc.node(store, "n2"), seconds=1.0))
+
+        # > at 5s restart n3
+        run.at(5.0, planc.restart(planc.node(store, "n3")))
+
+        # > at 7s pause any 1 of followers(store) for 1s
+        run.at(7.0, planc.pause(planc.any_of(1, planc.followers(store)), seconds=1.0))
+
+        # > at 9s crash n1, n2
+        run.at(
             9.0,
             planc.crash(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
         )
-        run.at(  # :48
+
+        # > at 11s start n1, n2
+        run.at(
             11.0,
             planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
         )
-        run.at(  # :49
+
+        # > at 12s {
+        run.at(
             12.0,
-            planc.pause(planc.node(store, "n4")),  # :50
+            # > pause n4
+            planc.pause(planc.node(store, "n4")),
         )
-        run.at(13.0, planc.resume(planc.node(store, "n4")))  # :52
-        run.at(14.0, planc.restart(planc.each(store), every=1.0))  # :53
-    await s.expect(planc.count(planc.running(store)) == 5)  # :56
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :57
-    await s.expect(planc.history().is_("linearizable"))  # :58
+
+        # > at 13s resume n4
+        run.at(13.0, planc.resume(planc.node(store, "n4")))
+
+        # > at 14s restart each of store every 1s
+        run.at(14.0, planc.restart(planc.each(store), every=1.0))
+
+    # > expect count(running(store)) == 5
+    await s.expect(planc.count(planc.running(store)) == 5)
+
+    # > eventually within soon count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :61
+# > scenario "network faults" {
+@planc.scenario(
     PLAN,
     "network faults",
     clusters=[store],
@@ -106,13 +145,20 @@ async def test_node_faults(s: planc.Scenario) -> None:
     ],
 )
 async def test_network_faults(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :64
-    async with s.run(registers, seconds=34.0) as run:  # :65
-        run.at(  # :66
+
+    # > wait until count(leaders(store)) == 1 within soon
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 34s {
+    async with s.run(registers, seconds=34.0) as run:
+        # > at 1s partition minority(store) | majority(store) for 1s
+        run.at(
             1.0,
             planc.partition(planc.minority(store), planc.majority(store), seconds=1.0),
         )
-        run.at(  # :67
+
+        # > at 3s partition n1, n2 | n3 | others for 1s
+        run.at(
             3.0,
             planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -121,7 +167,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :68
+
+        # > at 5s partition n1 -> others for 1s
+        run.at(
             5.0,
             planc.partition_one_way(
                 planc.node(store, "n1"),
@@ -129,9 +177,15 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(7.0, planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :69
-        run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))  # :70
-        run.at(  # :71
+
+        # > at 7s bridge through n3 for 1s
+        run.at(7.0, planc.bridge(planc.node(store, "n3"), seconds=1.0))
+
+        # > at 9s isolate n4 for 1s
+        run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))
+
+        # > at 11s slow links leader(store) -> followers(store) by 40ms +/- 10ms ...
+        run.at(
             11.0,
             planc.slow(
                 planc.links_to(planc.leader(store), planc.followers(store)),
@@ -140,7 +194,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :72
+
+        # > at 13s drop 10% on links between leader(store) and n2, n3 for 1s
+        run.at(
             13.0,
             planc.drop(
                 planc.links_between(
@@ -151,7 +207,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :73
+
+        # > at 15s duplicate 5% on links of n1 for 1s
+        run.at(
             15.0,
             planc.duplicate(
                 planc.links_of(planc.node(store, "n1")),
@@ -159,7 +217,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :74
+
+        # > at 17s reorder 20% on links of n1 for 1s
+        run.at(
             17.0,
             planc.reorder(
                 planc.links_of(planc.node(store, "n1")),
@@ -167,7 +227,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :75
+
+        # > at 19s corrupt 1% on links of n5 for 1s
+        run.at(
             19.0,
             planc.corrupt(
                 planc.links_of(planc.node(store, "n5")),
@@ -175,7 +237,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :76
+
+        # > at 21s limit links of n2 to 1Mbit/s for 1s
+        run.at(
             21.0,
             planc.limit(
                 planc.links_of(planc.node(store, "n2")),
@@ -183,7 +247,9 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :77
+
+        # > at 23s flap links of n3 every 500ms for 2s
+        run.at(
             23.0,
             planc.flap(
                 planc.links_of(planc.node(store, "n3")),
@@ -191,27 +257,40 @@ async def test_network_faults(s: planc.Scenario) -> None:
                 seconds=2.0,
             ),
         )
-        run.at(  # :78
+
+        # > at 26s {
+        run.at(
             26.0,
-            planc.refuse(  # :79
-                planc.followers(store),
-                planc.leader(store),
-                seconds=1.0,
-            ),
-            planc.cut(planc.leader(store)),  # :80
+            # > refuse connections to followers(store) from leader(store) for 1s
+            planc.refuse(planc.followers(store), planc.leader(store), seconds=1.0),
+            # > cut connections of leader(store)
+            planc.cut(planc.leader(store)),
         )
-        run.at(  # :82
+
+        # > at 28s {
+        run.at(
             28.0,
-            planc.refuse(planc.node(store, "n4"), seconds=1.0),  # :83
-            planc.cut(planc.node(store, "n4")),  # :84
+            # > refuse connections to n4 for 1s
+            planc.refuse(planc.node(store, "n4"), seconds=1.0),
+            # > cut connections of n4
+            planc.cut(planc.node(store, "n4")),
         )
-        run.at(30.0, planc.cut(planc.all_of(store)))  # :86
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :89
-    await s.expect(planc.history().is_("linearizable"))  # :90
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :91
+
+        # > at 30s cut connections of all of store
+        run.at(30.0, planc.cut(planc.all_of(store)))
+
+    # > eventually within soon count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :94
+# > scenario "clock and disk faults" {
+@planc.scenario(
     PLAN,
     "clock and disk faults",
     clusters=[store],
@@ -230,18 +309,29 @@ async def test_network_faults(s: planc.Scenario) -> None:
     ],
 )
 async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :97
-    async with s.run(registers, seconds=24.0) as run:  # :98
-        run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))  # :99
-        run.at(  # :100
+
+    # > wait until count(leaders(store)) == 1 within soon
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > run registers for 24s {
+    async with s.run(registers, seconds=24.0) as run:
+        # > at 1s skew n1 by -5s for 1s
+        run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))
+
+        # > at 3s jump n2 by 1h for 1s
+        run.at(
             3.0,
             planc.jump(planc.node(store, "n2"), planc.quantity("1h"), seconds=1.0),
         )
-        run.at(  # :101
+
+        # > at 5s drift n3 by 2% for 2s
+        run.at(
             5.0,
             planc.drift(planc.node(store, "n3"), planc.quantity("2%"), seconds=2.0),
         )
-        run.at(  # :102
+
+        # > at 8s slow disk of n1 by 20ms for 1s
+        run.at(
             8.0,
             planc.slow_disk(
                 planc.node(store, "n1"),
@@ -249,7 +339,9 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :103
+
+        # > at 10s throttle cpu of n2 to 50% for 1s
+        run.at(
             10.0,
             planc.throttle_cpu(
                 planc.node(store, "n2"),
@@ -257,57 +349,97 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(12.0, planc.fill_disk(planc.node(store, "n5"), seconds=1.0))  # :104
-        run.at(15.0, planc.start(planc.node(store, "n5")))  # :105
-        run.at(17.0, planc.fail_fsync(planc.node(store, "n4"), seconds=1.0))  # :106
-        run.at(20.0, planc.start(planc.node(store, "n4")))  # :107
-    await s.do(planc.crash(planc.node(store, "n1")))  # :110
-    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :111
-    await s.do(planc.start(planc.node(store, "n1")))  # :112
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :113
-    await s.expect(planc.history().is_("linearizable"))  # :114
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :115
+
+        # > at 12s fill disk of n5 for 1s
+        run.at(12.0, planc.fill_disk(planc.node(store, "n5"), seconds=1.0))
+
+        # > at 15s start n5
+        run.at(15.0, planc.start(planc.node(store, "n5")))
+
+        # > at 17s fail fsync of n4 for 1s
+        run.at(17.0, planc.fail_fsync(planc.node(store, "n4"), seconds=1.0))
+
+        # > at 20s start n4
+        run.at(20.0, planc.start(planc.node(store, "n4")))
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(store, "n1")))
+
+    # > start n1
+    await s.do(planc.start(planc.node(store, "n1")))
+
+    # > eventually within soon count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :118
+# > scenario "name resolution fails" {
+@planc.scenario(
     PLAN,
     "name resolution fails",
     clusters=[desks],
     needs=["fail_names"],
 )
 async def test_name_resolution_fails(s: planc.Scenario) -> None:
-    before = await s.call(  # :119
+
+    # > let before = call caller.find("desk2") on desks.desk1
+    before = await s.call(
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
     )
-    await s.do(planc.fail_names(planc.node(desks, "desk1")))  # :120
-    meanwhile = await s.call(  # :121
+
+    # > fail names of desks.desk1
+    await s.do(planc.fail_names(planc.node(desks, "desk1")))
+
+    # > let meanwhile = call caller.find("desk2") on desks.desk1
+    meanwhile = await s.call(
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
     )
-    elsewhere = await s.call(  # :122
+
+    # > let elsewhere = call caller.find("desk2") on desks.desk2
+    elsewhere = await s.call(
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk2"),
     )
-    await s.do(planc.heal(planc.node(desks, "desk1")))  # :123
-    after = await s.call(  # :124
+
+    # > heal desks.desk1
+    await s.do(planc.heal(planc.node(desks, "desk1")))
+
+    # > let after = call caller.find("desk2") on desks.desk1
+    after = await s.call(
         directory.caller,
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
     )
-    await s.expect(meanwhile["outcome"] == "fail")  # :126
-    await s.expect(elsewhere == before)  # :127
-    await s.expect(after == before)  # :128
+
+    # > expect meanwhile.outcome == "fail"
+    await s.expect(meanwhile["outcome"] == "fail")
+
+    # > expect elsewhere == before
+    await s.expect(elsewhere == before)
+
+    # > expect after == before
+    await s.expect(after == before)
 
 
-@planc.scenario(  # :131
+# > scenario "a flipped bit in the log is detected" {
+@planc.scenario(
     PLAN,
     "a flipped bit in the log is detected",
     clusters=[store],
@@ -316,10 +448,22 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     needs=["crash", "flip_bits"],
 )
 async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=4.0):  # :135
+
+    # > run registers for 4s
+    async with s.run(registers, seconds=4.0):
         pass
-    await s.do(planc.crash(planc.node(store, "n1")))  # :136
-    await s.do(planc.flip_bits("*.wal", planc.node(store, "n1"), count=3))  # :137
-    alive = s.let("alive", planc.count(planc.running(store)))  # :138
-    await s.expect(alive == 4)  # :139
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :140
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > flip 3 bits in "*.wal" of n1
+    await s.do(planc.flip_bits("*.wal", planc.node(store, "n1"), count=3))
+
+    # > let alive = count(running(store))
+    alive = s.let("alive", planc.count(planc.running(store)))
+
+    # > expect alive == 4
+    await s.expect(alive == 4)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,27 +4,34 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The circuit breaker opens for a failing service and closes when...
+PLAN = planc.plan(
     "The circuit breaker opens for a failing service and closes when it recovers",
     source="plans/gateway/breaker.plan",
     owner="platform team",
     tags=["gateway", "failover"],
     severity="high",
     about="Tests four recovery policies: immediate, backoff, gradual and health-based.",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-market = planc.cluster("market", planc.nodes(1, gateway.exchange, name="market"))  # :10
+# > cluster market {
+market = planc.cluster(
+    "market",
+    planc.nodes(1, gateway.exchange, name="market"),
+)
 
-gate = planc.cluster(  # :14
+# > cluster gate {
+gate = planc.cluster(
     "gate",
     planc.nodes(1, gateway.gateway, name="gate"),
     set={"exchange": planc.url(market, "http")},
 )
 
-traders = planc.workload(  # :19
+# > workload traders on gate {
+traders = planc.workload(
     "traders",
     on=gate,
     client=gateway.clerk,
@@ -33,7 +40,8 @@ traders = planc.workload(  # :19
     mix={"quote": 1.0},
 )
 
-refusable_traders = planc.workload(  # :26
+# > workload refusable_traders on gate {
+refusable_traders = planc.workload(
     "refusable_traders",
     on=gate,
     client=gateway.refusable_clerk,
@@ -43,7 +51,8 @@ refusable_traders = planc.workload(  # :26
 )
 
 
-@planc.scenario(  # :33
+# > scenario "after five failures the breaker opens and sends only probes...
+@planc.scenario(
     PLAN,
     "after five failures the breaker opens and sends only probes until one succeeds",
     clusters=[market, gate],
@@ -55,31 +64,49 @@ refusable_traders = planc.workload(  # :26
 async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traders, seconds=9.0) as run:  # :38
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :39
-        run.at(3.0, planc.do_mark("open"))  # :40
-        run.at(5.0, planc.do_mark("back"))  # :41
-        run.at(6.0, planc.do_mark("closed"))  # :42
-        run.at(8.0, planc.do_mark("end"))  # :43
-    await s.expect(  # :45
+
+    # > run traders for 9s {
+    async with s.run(traders, seconds=9.0) as run:
+        # > at 2s pause market for 3s
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
+
+        # > at 3s mark "open"
+        run.at(3.0, planc.do_mark("open"))
+
+        # > at 5s mark "back"
+        run.at(5.0, planc.do_mark("back"))
+
+        # > at 6s mark "closed"
+        run.at(6.0, planc.do_mark("closed"))
+
+        # > at 8s mark "end"
+        run.at(8.0, planc.do_mark("end"))
+
+    # > expect log(gate) matches "(?s)closed -> open.*open -> half-open.*half...
+    await s.expect(
         planc.matches(
             planc.log_of(planc.node(gate, "gate")),
             "(?s)closed -> open.*open -> half-open.*half-open -> closed",
         ),
     )
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :46
-    await s.expect(  # :47
+
+    # > expect gate.status.tries <= 5
+    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
+
+    # > expect error rate between "open" and "back" == 100%
+    await s.expect(
         planc.error_rate(
             window=planc.between_marks("open", "back"),
         )
         == planc.quantity("100%"),
     )
-    await s.expect(  # :48
-        planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )
+
+    # > expect error rate between "closed" and "end" == 0%
+    await s.expect(planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0)
 
 
-@planc.scenario(  # :51
+# > scenario "with backoff each pause is twice as long as the one before" {
+@planc.scenario(
     PLAN,
     "with backoff each pause is twice as long as the one before",
     clusters=[market],
@@ -91,20 +118,31 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
 ) -> None:
-    gate = await s.cluster(  # :55
+
+    # > cluster gate {
+    gate = await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
-        set={"exchange": planc.url(market, "http"), "recovery": "backoff"},
-    )
-    async with s.run(traders, seconds=14.0) as run:  # :61
-        run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))  # :62
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :64
-    await s.expect(  # :65
-        planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed",
+        set={
+            "exchange": planc.url(market, "http"),
+            "recovery": "backoff",
+        },
     )
 
+    # > run traders for 14s {
+    async with s.run(traders, seconds=14.0) as run:
+        # > at 2s crash market for 6s
+        run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))
 
-@planc.scenario(  # :68
+    # > expect gate.status.tries <= 5
+    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
+
+    # > expect gate.status.breaker == "closed"
+    await s.expect(planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed")
+
+
+# > scenario "with gradual recovery a service gets half of its requests a...
+@planc.scenario(
     PLAN,
     "with gradual recovery a service gets half of its requests at first",
     clusters=[market],
@@ -116,21 +154,39 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
 async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
 ) -> None:
-    await s.cluster(  # :72
+
+    # > cluster gate {
+    await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
-        set={"exchange": planc.url(market, "http"), "recovery": "gradual"},
+        set={
+            "exchange": planc.url(market, "http"),
+            "recovery": "gradual",
+        },
     )
-    async with s.run(traders, seconds=13.0) as run:  # :78
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))  # :79
-        run.at(5.0, planc.do_mark("soon"))  # :80
-        run.at(7.0, planc.do_mark("later"))  # :81
-        run.at(10.0, planc.do_mark("at last"))  # :82
-        run.at(12.0, planc.do_mark("end"))  # :83
-    await s.expect(  # :85
-        planc.goodput(window=planc.between_marks("soon", "later")) < 22.0,
-    )
-    await s.expect(  # :86
+
+    # > run traders for 13s {
+    async with s.run(traders, seconds=13.0) as run:
+        # > at 2s pause market for 2s
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))
+
+        # > at 5s mark "soon"
+        run.at(5.0, planc.do_mark("soon"))
+
+        # > at 7s mark "later"
+        run.at(7.0, planc.do_mark("later"))
+
+        # > at 10s mark "at last"
+        run.at(10.0, planc.do_mark("at last"))
+
+        # > at 12s mark "end"
+        run.at(12.0, planc.do_mark("end"))
+
+    # > expect goodput between "soon" and "later" < 22/s
+    await s.expect(planc.goodput(window=planc.between_marks("soon", "later")) < 22.0)
+
+    # > expect goodput between "at last" and "end" within 5% of 30/s
+    await s.expect(
         planc.near(
             planc.goodput(window=planc.between_marks("at last", "end")),
             30.0,
@@ -139,7 +195,8 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     )
 
 
-@planc.scenario(  # :89
+# > scenario "with health checks a service returns without a trial reques...
+@planc.scenario(
     PLAN,
     "with health checks a service returns without a trial request",
     clusters=[market],
@@ -151,24 +208,41 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
 async def test_with_health_checks_a_service_returns_without_a_trial_request(
     s: planc.Scenario,
 ) -> None:
-    await s.cluster(  # :93
+
+    # > cluster gate {
+    await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
-        set={"exchange": planc.url(market, "http"), "recovery": "health"},
+        set={
+            "exchange": planc.url(market, "http"),
+            "recovery": "health",
+        },
     )
-    async with s.run(refusable_traders, seconds=6.0) as run:  # :99
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :100
-        run.at(3.0, planc.do_mark("open"))  # :101
-    s.mark("closed")  # :103
-    async with s.run(traders, seconds=3.0) as run:  # :104
-        run.at(2.0, planc.do_mark("end"))  # :105
-    await s.expect(  # :107
+
+    # > run refusable_traders for 6s {
+    async with s.run(refusable_traders, seconds=6.0) as run:
+        # > at 2s pause market for 3s
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
+
+        # > at 3s mark "open"
+        run.at(3.0, planc.do_mark("open"))
+
+    # > mark "closed"
+    s.mark("closed")
+
+    # > run traders for 3s {
+    async with s.run(traders, seconds=3.0) as run:
+        # > at 2s mark "end"
+        run.at(2.0, planc.do_mark("end"))
+
+    # > expect max latency between "open" and "end" < 100ms
+    await s.expect(
         planc.latency(
             "max",
             window=planc.between_marks("open", "end"),
         )
         < planc.quantity("100ms"),
     )
-    await s.expect(  # :108
-        planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )
+
+    # > expect error rate between "closed" and "end" == 0%
+    await s.expect(planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0)

@@ -4,24 +4,30 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The gateway reports resource exhaustion and recovers from it" {
+PLAN = planc.plan(
     "The gateway reports resource exhaustion and recovers from it",
     source="plans/gateway/exhaustion.plan",
     owner="platform team",
     tags=["gateway", "machine"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(  # :9
+# > cluster gate {
+gate = planc.cluster(
     "gate",
     planc.nodes(1, gateway.gateway, name="gate"),
-    set={"rate": 1000, "report_size": planc.quantity("1GiB")},
+    set={
+        "rate": 1000,
+        "report_size": planc.quantity("1GiB"),
+    },
 )
 
-writers = planc.workload(  # :15
+# > workload writers on gate {
+writers = planc.workload(
     "writers",
     on=gate,
     client=gateway.archive,
@@ -31,7 +37,8 @@ writers = planc.workload(  # :15
     operations=60,
 )
 
-readers = planc.workload(  # :23
+# > workload readers on gate {
+readers = planc.workload(
     "readers",
     on=gate,
     client=gateway.archive,
@@ -41,7 +48,8 @@ readers = planc.workload(  # :23
 )
 
 
-@planc.scenario(  # :30
+# > scenario "with a full disk no request succeeds without an audit recor...
+@planc.scenario(
     PLAN,
     "with a full disk no request succeeds without an audit record",
     clusters=[gate],
@@ -53,28 +61,43 @@ readers = planc.workload(  # :23
 async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     s: planc.Scenario,
 ) -> None:
-    await s.call(gateway.archive, "write", "plan", "the first")  # :35
-    await s.do(planc.fill_disk(planc.node(gate, "gate")))  # :36
-    await s.expect(  # :37
+
+    # > call archive.write("plan", "the first")
+    await s.call(gateway.archive, "write", "plan", "the first")
+
+    # > fill disk of gate
+    await s.do(planc.fill_disk(planc.node(gate, "gate")))
+
+    # > expect call archive.write("plan", "the second") fails
+    await s.expect(
         planc.fails(planc.do_call(gateway.archive, "write", "plan", "the second")),
     )
-    await s.expect(  # :38
+
+    # > expect log(gate) contains "out of disk"
+    await s.expect(
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of disk"),
     )
-    await s.do(planc.heal())  # :39
-    await s.expect(  # :40
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > expect call archive.read("plan") has value == "the first"
+    await s.expect(
         planc.answers(
             planc.do_call(gateway.archive, "read", "plan"),
             planc.var("value") == "the first",
         ),
     )
-    entries = await s.call(gateway.operator, "entries")  # :41
-    await s.expect(  # :42
-        planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"),
-    )
+
+    # > let entries = call operator.entries()
+    entries = await s.call(gateway.operator, "entries")
+
+    # > expect len(entries) == 2 and entries[1].action == "read"
+    await s.expect(planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"))
 
 
-@planc.scenario(  # :45
+# > scenario "without file descriptors and with little CPU no document is...
+@planc.scenario(
     PLAN,
     "without file descriptors and with little CPU no document is reported missing",
     clusters=[gate],
@@ -86,15 +109,28 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
 async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(writers):  # :50
+
+    # > run writers
+    async with s.run(writers):
         pass
-    async with s.run(readers, seconds=planc.quantity("200ms")):  # :51
+
+    # > run readers for 200ms
+    async with s.run(readers, seconds=planc.quantity("200ms")):
         pass
-    await s.do(planc.restart(planc.node(gate, "gate")))  # :52
-    await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)  # :53
-    async with s.run(readers, seconds=6.0) as run:  # :54
-        run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))  # :55
-        run.at(  # :56
+
+    # > restart gate
+    await s.do(planc.restart(planc.node(gate, "gate")))
+
+    # > wait until ready(gate) within 10s
+    await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)
+
+    # > run readers for 6s {
+    async with s.run(readers, seconds=6.0) as run:
+        # > at 1s exhaust files of gate for 1s
+        run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))
+
+        # > at 3s throttle cpu of gate to 2% for 1s
+        run.at(
             3.0,
             planc.throttle_cpu(
                 planc.node(gate, "gate"),
@@ -102,14 +138,21 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
                 seconds=1.0,
             ),
         )
-    await s.expect(  # :58
+
+    # > expect log(gate) contains "out of descriptors"
+    await s.expect(
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of descriptors"),
     )
-    await s.expect(planc.history().is_("linearizable"))  # :59
-    await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)  # :60
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect error rate after heal == 0%
+    await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)
 
 
-@planc.scenario(  # :63
+# > scenario "reports are refused when memory runs out, and their slots a...
+@planc.scenario(
     PLAN,
     "reports are refused when memory runs out, and their slots are released",
     clusters=[gate],
@@ -122,11 +165,14 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
 async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
     s: planc.Scenario,
 ) -> None:
-    await s.do(  # :69
-        planc.limit_memory(planc.node(gate, "gate"), planc.quantity("512MiB")),
-    )
-    for _ in s.times(8):  # :70
-        await s.expect(  # :71
+
+    # > limit memory of gate to 512MiB
+    await s.do(planc.limit_memory(planc.node(gate, "gate"), planc.quantity("512MiB")))
+
+    # > repeat 8 times {
+    for _ in s.times(8):
+        # > expect http GET "{url(gate, http)}/report" has status == 503 and json...
+        await s.expect(
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -138,5 +184,9 @@ async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
                 ),
             ),
         )
-    await s.do(planc.heal())  # :73
-    await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))  # :74
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > expect call clerk.report()
+    await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))

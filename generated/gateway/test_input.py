@@ -4,24 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The gateway handles arbitrary input" {
+PLAN = planc.plan(
     "The gateway handles arbitrary input",
     source="plans/gateway/input.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(  # :9
+# > cluster gate {
+gate = planc.cluster(
     "gate",
     planc.nodes(1, gateway.gateway),
     set={"rate": 100000},
 )
 
-document = planc.let(  # :14
+# > let document = {
+document = planc.let(
     "document",
     {
         "type": "object",
@@ -36,7 +39,8 @@ document = planc.let(  # :14
 )
 
 
-@planc.scenario(  # :25
+# > scenario "every valid document is stored unchanged" {
+@planc.scenario(
     PLAN,
     "every valid document is stored unchanged",
     clusters=[gate],
@@ -45,20 +49,30 @@ document = planc.let(  # :14
     timeout=60.0,
 )
 async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> None:
-    who = await s.call(gateway.door, "enter", "admin")  # :30
-    async for trial in s.generated("paper", 100, like=document):  # :31
+
+    # > let who = call door.enter("admin")
+    who = await s.call(gateway.door, "enter", "admin")
+
+    # > for paper in 100 values like document {
+    async for trial in s.generated("paper", 100, like=document):
         async with trial as paper:
-            kept = await s.http(  # :32
+            # > let kept = http PUT "{url(gate, http)}/documents/a" json paper header...
+            kept = await s.http(
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
             )
-            await s.expect(kept["status"] == 200)  # :33
-            await s.expect(kept["json"]["title"] == paper["title"])  # :34
+
+            # > expect kept.status == 200
+            await s.expect(kept["status"] == 200)
+
+            # > expect kept.json.title == paper.title
+            await s.expect(kept["json"]["title"] == paper["title"])
 
 
-@planc.scenario(  # :38
+# > scenario "an invalid document is rejected without leaking internals" {
+@planc.scenario(
     PLAN,
     "an invalid document is rejected without leaking internals",
     clusters=[gate],
@@ -69,24 +83,34 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
 async def test_an_invalid_document_is_rejected_without_leaking_internals(
     s: planc.Scenario,
 ) -> None:
-    who = await s.call(gateway.door, "enter", "admin")  # :43
-    async for trial in s.generated("paper", 200, unlike=document):  # :44
+
+    # > let who = call door.enter("admin")
+    who = await s.call(gateway.door, "enter", "admin")
+
+    # > for paper in 200 values unlike document {
+    async for trial in s.generated("paper", 200, unlike=document):
         async with trial as paper:
-            refused = await s.http(  # :45
+            # > let refused = http PUT "{url(gate, http)}/documents/a" json paper hea...
+            refused = await s.http(
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
             )
-            await s.expect(refused["status"] == 422)  # :46
-            await s.expect(  # :47
+
+            # > expect refused.status == 422
+            await s.expect(refused["status"] == 422)
+
+            # > expect not (refused.text matches "pydantic|Traceback|\\.py|Document")
+            await s.expect(
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py|Document"),
                 ),
             )
 
 
-@planc.scenario(  # :51
+# > scenario "no malformed token or path causes a server error" {
+@planc.scenario(
     PLAN,
     "no malformed token or path causes a server error",
     clusters=[gate],
@@ -97,13 +121,16 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
 async def test_no_malformed_token_or_path_causes_a_server_error(
     s: planc.Scenario,
 ) -> None:
-    async for trial in s.generated(  # :56
+
+    # > for token in 100 values like { type: "string", pattern: "^[!-~]+(\\.[...
+    async for trial in s.generated(
         "token",
         100,
         like={"type": "string", "pattern": "^[!-~]+(\\.[!-~]+){0,3}$"},
     ):
         async with trial as token:
-            await s.expect(  # :57
+            # > expect http GET "{url(gate, http)}/documents/a" header Authorization ...
+            await s.expect(
                 planc.answers(
                     planc.do_http(
                         "GET",
@@ -113,15 +140,22 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
                     planc.var("status") == 401,
                 ),
             )
-    async for trial in s.generated("body", 100, like="string"):  # :59
+
+    # > for body in 100 values like "string" {
+    async for trial in s.generated("body", 100, like="string"):
         async with trial as body:
-            refused = await s.http(  # :60
+            # > let refused = http POST "{url(gate, http)}/login" body "{body}"
+            refused = await s.http(
                 "POST",
                 planc.text(planc.url(gate, "http"), "/login"),
                 body=planc.text(body),
             )
-            await s.expect(refused["status"] == 422)  # :61
-            await s.expect(  # :62
+
+            # > expect refused.status == 422
+            await s.expect(refused["status"] == 422)
+
+            # > expect not (refused.text matches "pydantic|Traceback|\\.py")
+            await s.expect(
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py"),
                 ),

@@ -4,22 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The gateway limits request rates and sheds excess load" {
+PLAN = planc.plan(
     "The gateway limits request rates and sheds excess load",
     source="plans/gateway/limits.plan",
     owner="platform team",
     tags=["gateway", "overload"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster("gate", planc.nodes(1, gateway.gateway))  # :9
+# > cluster gate {
+gate = planc.cluster(
+    "gate",
+    planc.nodes(1, gateway.gateway),
+)
 
-gates = planc.cluster("gates", planc.nodes(3, gateway.gateway))  # :14
+# > cluster gates {
+gates = planc.cluster(
+    "gates",
+    planc.nodes(3, gateway.gateway),
+)
 
-greedy = planc.workload(  # :18
+# > workload greedy on gate {
+greedy = planc.workload(
     "greedy",
     on=gate,
     client=gateway.editor,
@@ -28,7 +38,8 @@ greedy = planc.workload(  # :18
     mix={"write": 1.0},
 )
 
-modest = planc.workload(  # :25
+# > workload modest on gate {
+modest = planc.workload(
     "modest",
     on=gate,
     client=gateway.archive,
@@ -37,7 +48,8 @@ modest = planc.workload(  # :25
     mix={"write": 1.0},
 )
 
-reports = planc.workload(  # :32
+# > workload reports on gate {
+reports = planc.workload(
     "reports",
     on=gate,
     client=gateway.refusable_clerk,
@@ -45,7 +57,8 @@ reports = planc.workload(  # :32
     mix={"report": 1.0},
 )
 
-many_reports = planc.workload(  # :38
+# > workload many_reports on gates {
+many_reports = planc.workload(
     "many_reports",
     on=gates,
     client=gateway.refusable_clerk,
@@ -55,7 +68,8 @@ many_reports = planc.workload(  # :38
 )
 
 
-@planc.scenario(  # :45
+# > scenario "only the client that exceeds its rate limit is throttled" {
+@planc.scenario(
     PLAN,
     "only the client that exceeds its rate limit is throttled",
     clusters=[gate],
@@ -66,13 +80,20 @@ many_reports = planc.workload(  # :38
 async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(greedy, modest, seconds=6.0):  # :50
+
+    # > run greedy, modest for 6s
+    async with s.run(greedy, modest, seconds=6.0):
         pass
-    await s.expect(planc.goodput(on=greedy) <= 24.0)  # :51
-    await s.expect(planc.error_rate(on=modest) == 0.0)  # :52
+
+    # > expect goodput on greedy <= 24/s
+    await s.expect(planc.goodput(on=greedy) <= 24.0)
+
+    # > expect error rate on modest == 0%
+    await s.expect(planc.error_rate(on=modest) == 0.0)
 
 
-@planc.scenario(  # :55
+# > scenario "at {load}, above its capacity of 20/s, the gateway keeps it...
+@planc.scenario(
     PLAN,
     planc.text(
         "at ",
@@ -85,18 +106,26 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     timeout=60.0,
     units={"load": "/s"},
 )
-@planc.for_values("load", [25.0, 50.0, 100.0])  # :55
+# ^
+@planc.for_values("load", [25.0, 50.0, 100.0])
 async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     s: planc.Scenario,
     load: planc.Expr,
 ) -> None:
-    async with s.run(reports, seconds=6.0, rate=load):  # :60
+
+    # > run reports for 6s at load
+    async with s.run(reports, seconds=6.0, rate=load):
         pass
-    await s.expect(planc.near(planc.goodput(), 20.0, planc.quantity("10%")))  # :61
-    await s.expect(planc.latency("p95") < planc.quantity("500ms"))  # :62
+
+    # > expect goodput within 10% of 20/s
+    await s.expect(planc.near(planc.goodput(), 20.0, planc.quantity("10%")))
+
+    # > expect p95 latency < 500ms
+    await s.expect(planc.latency("p95") < planc.quantity("500ms"))
 
 
-@planc.scenario(  # :65
+# > scenario "the failure of one node does not cascade" {
+@planc.scenario(
     PLAN,
     "the failure of one node does not cascade",
     clusters=[gates],
@@ -106,8 +135,17 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     needs=["crash"],
 )
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:
-    s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)  # :70
-    async with s.run(many_reports, seconds=12.0) as run:  # :71
-        run.at(4.0, planc.crash(planc.any_of(1, gates), seconds=4.0))  # :72
-    await s.expect(planc.latency("p95", of="report") < planc.quantity("500ms"))  # :74
-    await s.expect(planc.goodput(window=planc.during_faults()) >= 35.0)  # :75
+
+    # > always max(gates.status.inside) <= 8
+    s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)
+
+    # > run many_reports for 12s {
+    async with s.run(many_reports, seconds=12.0) as run:
+        # > at 4s crash any 1 of gates for 4s
+        run.at(4.0, planc.crash(planc.any_of(1, gates), seconds=4.0))
+
+    # > expect p95 latency of report < 500ms
+    await s.expect(planc.latency("p95", of="report") < planc.quantity("500ms"))
+
+    # > expect goodput during faults >= 35/s
+    await s.expect(planc.goodput(window=planc.during_faults()) >= 35.0)

@@ -4,21 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Users can access only what their role permits" {
+PLAN = planc.plan(
     "Users can access only what their role permits",
     source="plans/gateway/rights.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000})  # :9
+# > cluster gate {
+gate = planc.cluster(
+    "gate",
+    planc.nodes(1, gateway.gateway),
+    set={"rate": 1000},
+)
 
 
-@planc.scenario(  # :14
+# > scenario "{role} in {folder}: read {read}, write {write}, delete {del...
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("role"),
@@ -36,7 +43,8 @@ gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000}
     catches=["writers_delete"],
     timeout=20.0,
 )
-@planc.cases(  # :14
+# ^
+@planc.cases(
     ["role", "folder", "read", "write", "delete"],
     [
         ("admin", "public", 200, 200, 200),
@@ -58,13 +66,21 @@ async def test_in_read_write_delete(
     write: planc.Expr,
     delete: planc.Expr,
 ) -> None:
-    await s.call(gateway.archive, "write", planc.text(folder, "/plan"), "a plan")  # :30
-    who = await s.call(gateway.door, "enter", role)  # :31
-    paper = s.let(  # :32
+
+    # > call archive.write("{folder}/plan", "a plan")
+    await s.call(gateway.archive, "write", planc.text(folder, "/plan"), "a plan")
+
+    # > let who = call door.enter(role)
+    who = await s.call(gateway.door, "enter", role)
+
+    # > let paper = "{url(gate, http)}/documents/{folder}/plan"
+    paper = s.let(
         "paper",
         planc.text(planc.url(gate, "http"), "/documents/", folder, "/plan"),
     )
-    await s.expect(  # :33
+
+    # > expect http GET "{paper}" header Authorization "Bearer {who.token}" h...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -74,7 +90,9 @@ async def test_in_read_write_delete(
             planc.var("status") == read,
         ),
     )
-    await s.expect(  # :34
+
+    # > expect http PUT "{paper}" json { title: "plan", pages: 2 } header Aut...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "PUT",
@@ -85,7 +103,9 @@ async def test_in_read_write_delete(
             planc.var("status") == write,
         ),
     )
-    await s.expect(  # :35
+
+    # > expect http DELETE "{paper}" header Authorization "Bearer {who.token}...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "DELETE",
@@ -97,7 +117,8 @@ async def test_in_read_write_delete(
     )
 
 
-@planc.scenario(  # :38
+# > scenario "a request without a token is rejected without details" {
+@planc.scenario(
     PLAN,
     "a request without a token is rejected without details",
     clusters=[gate],
@@ -108,15 +129,22 @@ async def test_in_read_write_delete(
 async def test_a_request_without_a_token_is_rejected_without_details(
     s: planc.Scenario,
 ) -> None:
-    reply = await s.http(  # :43
+
+    # > let reply = http GET "{url(gate, http)}/documents/public/plan"
+    reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/public/plan"),
     )
-    await s.expect(reply["status"] == 401)  # :44
-    await s.expect(planc.matches_schema(reply["json"], {"error": "string"}))  # :45
+
+    # > expect reply.status == 401
+    await s.expect(reply["status"] == 401)
+
+    # > expect reply.json matches schema { error: "string" }
+    await s.expect(planc.matches_schema(reply["json"], {"error": "string"}))
 
 
-@planc.scenario(  # :48
+# > scenario "a reader of projects/apollo gets {status} for {path}" {
+@planc.scenario(
     PLAN,
     planc.text(
         "a reader of projects/apollo gets ",
@@ -129,7 +157,8 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     catches=["folders_as_text"],
     timeout=20.0,
 )
-@planc.cases(  # :48
+# ^
+@planc.cases(
     ["path", "status"],
     [
         ("projects/apollo", 200),
@@ -145,17 +174,26 @@ async def test_a_reader_of_projects_apollo_gets_for(
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    await s.call(gateway.archive, "write", path, "a plan")  # :61
-    engineer = await s.call(gateway.door, "enter", "engineer")  # :62
-    reply = await s.http(  # :63
+
+    # > call archive.write(path, "a plan")
+    await s.call(gateway.archive, "write", path, "a plan")
+
+    # > let engineer = call door.enter("engineer")
+    engineer = await s.call(gateway.door, "enter", "engineer")
+
+    # > let reply = http GET "{url(gate, http)}/documents/{path}" header Auth...
+    reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/", path),
         headers={"Authorization": planc.text("Bearer ", engineer["token"])},
     )
-    await s.expect(reply["status"] == status)  # :64
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)
 
 
-@planc.scenario(  # :67
+# > scenario "no token of one tenant reads another tenant's data" {
+@planc.scenario(
     PLAN,
     "no token of one tenant reads another tenant's data",
     clusters=[gate],
@@ -166,12 +204,19 @@ async def test_a_reader_of_projects_apollo_gets_for(
 async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     s: planc.Scenario,
 ) -> None:
-    rival = await s.call(gateway.door, "enter", "rival")  # :72
-    for path in await s.each(  # :73
+
+    # > let rival = call door.enter("rival")
+    rival = await s.call(gateway.door, "enter", "rival")
+
+    # > for path in ["plan", "public/plan", "projects/apollo/plan", "payroll/...
+    for path in await s.each(
         ["plan", "public/plan", "projects/apollo/plan", "payroll/may"],
     ):
-        await s.call(gateway.archive, "write", path, "a plan")  # :74
-        await s.expect(  # :75
+        # > call archive.write(path, "a plan")
+        await s.call(gateway.archive, "write", path, "a plan")
+
+        # > expect http GET "{url(gate, http)}/documents/{path}" header Authoriza...
+        await s.expect(
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -181,7 +226,9 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
                 planc.var("status") == 404,
             ),
         )
-        await s.expect(  # :76
+
+        # > expect http DELETE "{url(gate, http)}/documents/{path}" header Author...
+        await s.expect(
             planc.answers(
                 planc.do_http(
                     "DELETE",
@@ -191,7 +238,9 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
                 planc.var("status") == 404,
             ),
         )
-        await s.expect(  # :77
+
+        # > expect call archive.read(path) has value == "a plan"
+        await s.expect(
             planc.answers(
                 planc.do_call(gateway.archive, "read", path),
                 planc.var("value") == "a plan",
@@ -199,7 +248,8 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
         )
 
 
-@planc.scenario(  # :81
+# > scenario "the night guard reads at {hour} o'clock: {status}" {
+@planc.scenario(
     PLAN,
     planc.text(
         "the night guard reads at ",
@@ -214,25 +264,47 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     needs=["skew"],
     user_code=["clock:seconds_until"],
 )
-@planc.cases(["hour", "status"], [(21, 403), (22, 200), (3, 200), (6, 403)])  # :81
+# ^
+@planc.cases(
+    ["hour", "status"],
+    [
+        (21, 403),
+        (22, 200),
+        (3, 200),
+        (6, 403),
+    ],
+)
 async def test_the_night_guard_reads_at_o_clock(
     s: planc.Scenario,
     hour: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    await s.call(gateway.archive, "write", "plan", "a plan")  # :92
-    ahead = await s.python("clock:seconds_until", hour)  # :93
-    await s.do(planc.skew(gate, ahead))  # :94
-    watchman = await s.call(gateway.door, "enter", "watchman")  # :95
-    reply = await s.http(  # :96
+
+    # > call archive.write("plan", "a plan")
+    await s.call(gateway.archive, "write", "plan", "a plan")
+
+    # > let ahead = python "clock:seconds_until"(hour)
+    ahead = await s.python("clock:seconds_until", hour)
+
+    # > skew gate by ahead
+    await s.do(planc.skew(gate, ahead))
+
+    # > let watchman = call door.enter("watchman")
+    watchman = await s.call(gateway.door, "enter", "watchman")
+
+    # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", watchman["token"])},
     )
-    await s.expect(reply["status"] == status)  # :97
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)
 
 
-@planc.scenario(  # :100
+# > scenario "salaries are readable only from the office network" {
+@planc.scenario(
     PLAN,
     "salaries are readable only from the office network",
     covers=["sec-conditional"],
@@ -242,19 +314,34 @@ async def test_the_night_guard_reads_at_o_clock(
 async def test_salaries_are_readable_only_from_the_office_network(
     s: planc.Scenario,
 ) -> None:
-    payroll = await s.cluster("payroll", planc.nodes(1, gateway.office))  # :104
-    gate = await s.cluster(  # :107
+
+    # > cluster payroll {
+    payroll = await s.cluster(
+        "payroll",
+        planc.nodes(1, gateway.office),
+    )
+
+    # > cluster gate {
+    gate = await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway),
         set={"office": planc.url(payroll, "exit")},
     )
-    await s.call(gateway.archive, "write", "payroll/may", "salaries")  # :112
-    who = await s.call(gateway.door, "enter", "clerk")  # :113
-    paper = s.let(  # :114
+
+    # > call archive.write("payroll/may", "salaries")
+    await s.call(gateway.archive, "write", "payroll/may", "salaries")
+
+    # > let who = call door.enter("clerk")
+    who = await s.call(gateway.door, "enter", "clerk")
+
+    # > let paper = "{endpoint(gate, http)}/documents/payroll/may"
+    paper = s.let(
         "paper",
         planc.text(planc.endpoint(gate, "http"), "/documents/payroll/may"),
     )
-    await s.expect(  # :115
+
+    # > expect http GET "{url(payroll, exit)}/to/{paper}" header Authorizatio...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -264,7 +351,9 @@ async def test_salaries_are_readable_only_from_the_office_network(
             planc.var("status") == 200,
         ),
     )
-    await s.expect(  # :116
+
+    # > expect http GET "http://{paper}" header Authorization "Bearer {who.to...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -274,7 +363,9 @@ async def test_salaries_are_readable_only_from_the_office_network(
             planc.var("status") == 403,
         ),
     )
-    claim = await s.http(  # :118
+
+    # > let claim = http GET "http://{paper}" header Authorization "Bearer {w...
+    claim = await s.http(
         "GET",
         planc.text("http://", paper),
         headers={
@@ -282,4 +373,6 @@ async def test_salaries_are_readable_only_from_the_office_network(
             "X-Forwarded-For": planc.text(planc.node(payroll, "n1")["ip"]),
         },
     )
-    await s.expect(claim["status"] == 403)  # :119
+
+    # > expect claim.status == 403
+    await s.expect(claim["status"] == 403)

@@ -4,31 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Stored data is encrypted, and every access is audited" {
+PLAN = planc.plan(
     "Stored data is encrypted, and every access is audited",
     source="plans/gateway/storage.plan",
     owner="security team",
     tags=["security", "gateway", "durability"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster("gate", planc.nodes(1, gateway.gateway), set={"rate": 1000})  # :9
+# > cluster gate {
+gate = planc.cluster(
+    "gate",
+    planc.nodes(1, gateway.gateway),
+    set={"rate": 1000},
+)
 
-visitors = planc.workload(  # :14
+# > workload visitors on gate {
+visitors = planc.workload(
     "visitors",
     on=gate,
     client=gateway.guest,
     clients=8,
     think=planc.quantity("100ms"),
-    mix={"read": 0.4, "write": 0.4, "intrude": 0.2},
+    mix={
+        "read": 0.4,
+        "write": 0.4,
+        "intrude": 0.2,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "nothing on the disk can be read without the key" {
+@planc.scenario(
     PLAN,
     "nothing on the disk can be read without the key",
     clusters=[gate],
@@ -40,10 +52,17 @@ visitors = planc.workload(  # :14
 async def test_nothing_on_the_disk_can_be_read_without_the_key(
     s: planc.Scenario,
 ) -> None:
-    await s.call(gateway.archive, "write", "payroll/may", "what ann earns")  # :27
-    for path in await s.each(planc.files(gate, "*")):  # :28
-        await s.expect(planc.negate(planc.matches(path, "payroll|may")))  # :29
-    await s.expect(  # :31
+
+    # > call archive.write("payroll/may", "what ann earns")
+    await s.call(gateway.archive, "write", "payroll/may", "what ann earns")
+
+    # > for path in files(gate, "*") {
+    for path in await s.each(planc.files(gate, "*")):
+        # > expect not (path matches "payroll|may")
+        await s.expect(planc.negate(planc.matches(path, "payroll|may")))
+
+    # > expect python "seals:unreadable"(n1.data, ["payroll", "ann", "admin"])
+    await s.expect(
         planc.python(
             "seals:unreadable",
             planc.node(gate, "n1")["data"],
@@ -52,7 +71,8 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     )
 
 
-@planc.scenario(  # :34
+# > scenario "a flipped bit is detected, and the corrupt document is not ...
+@planc.scenario(
     PLAN,
     "a flipped bit is detected, and the corrupt document is not served",
     clusters=[gate],
@@ -64,26 +84,43 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
 async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     s: planc.Scenario,
 ) -> None:
-    await s.call(gateway.archive, "write", "plan", "a plan")  # :39
-    await s.do(planc.crash(gate))  # :40
-    await s.do(planc.flip_bits("vault/*", gate, count=1))  # :41
-    await s.do(planc.start(gate))  # :42
-    await s.wait_until(  # :43
+
+    # > call archive.write("plan", "a plan")
+    await s.call(gateway.archive, "write", "plan", "a plan")
+
+    # > crash gate
+    await s.do(planc.crash(gate))
+
+    # > flip 1 bits in "vault/*" of gate
+    await s.do(planc.flip_bits("vault/*", gate, count=1))
+
+    # > start gate
+    await s.do(planc.start(gate))
+
+    # > wait until http GET "{url(gate, http)}/health" within 5s
+    await s.wait_until(
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
         within=5.0,
     )
-    admin = await s.call(gateway.door, "enter", "admin")  # :44
-    reply = await s.http(  # :45
+
+    # > let admin = call door.enter("admin")
+    admin = await s.call(gateway.door, "enter", "admin")
+
+    # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", admin["token"])},
     )
-    await s.expect(reply["json"]["error"] == "this document is damaged")  # :46
+
+    # > expect reply.json.error == "this document is damaged"
+    await s.expect(reply["json"]["error"] == "this document is damaged")
 
 
-@planc.scenario(  # :49
+# > scenario "every access is in the audit log, in order, even after a po...
+@planc.scenario(
     PLAN,
     "every access is in the audit log, in order, even after a power loss",
     clusters=[gate],
@@ -96,14 +133,25 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
 async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visitors, seconds=6.0) as run:  # :54
-        run.at(2.0, planc.lose_unsynced(gate, seconds=1.0))  # :55
-        run.at(4.0, planc.lose_unsynced(gate, seconds=1.0))  # :56
-    await s.wait_until(  # :58
+
+    # > run visitors for 6s {
+    async with s.run(visitors, seconds=6.0) as run:
+        # > at 2s lose unsynced writes of gate for 1s
+        run.at(2.0, planc.lose_unsynced(gate, seconds=1.0))
+
+        # > at 4s lose unsynced writes of gate for 1s
+        run.at(4.0, planc.lose_unsynced(gate, seconds=1.0))
+
+    # > wait until http GET "{url(gate, http)}/health" within 5s
+    await s.wait_until(
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
         within=5.0,
     )
-    entries = await s.call(gateway.operator, "entries")  # :59
-    await s.expect(planc.python("audits:complete", planc.history(), entries))  # :60
+
+    # > let entries = call operator.entries()
+    entries = await s.call(gateway.operator, "entries")
+
+    # > expect python "audits:complete"(history, entries)
+    await s.expect(planc.python("audits:complete", planc.history(), entries))

@@ -4,26 +4,33 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The gateway enforces mutual TLS with current protocol versions" {
+PLAN = planc.plan(
     "The gateway enforces mutual TLS with current protocol versions",
     source="plans/gateway/tls.plan",
     owner="security team",
     tags=["security", "gateway", "tls"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster("gate", planc.nodes(1, gateway.secure_gateway))  # :9
+# > cluster gate {
+gate = planc.cluster(
+    "gate",
+    planc.nodes(1, gateway.secure_gateway),
+)
 
-strict = planc.cluster(  # :13
+# > cluster strict {
+strict = planc.cluster(
     "strict",
     planc.nodes(1, gateway.secure_gateway),
     set={"knows_clients": True},
 )
 
-callers = planc.workload(  # :18
+# > workload callers on gate {
+callers = planc.workload(
     "callers",
     on=gate,
     client=gateway.anybody,
@@ -32,7 +39,8 @@ callers = planc.workload(  # :18
 )
 
 
-@planc.scenario(  # :24
+# > scenario "TLS 1.2 and 1.3 are accepted, and older versions are refuse...
+@planc.scenario(
     PLAN,
     "TLS 1.2 and 1.3 are accepted, and older versions are refused",
     clusters=[gate],
@@ -43,18 +51,23 @@ callers = planc.workload(  # :18
 async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
     s: planc.Scenario,
 ) -> None:
-    await s.expect(  # :29
+
+    # > expect call with_tls_1_3.health() on gate
+    await s.expect(
         planc.succeeds(planc.do_call(gateway.with_tls_1_3, "health", on=gate)),
     )
-    await s.expect(  # :30
+
+    # > expect call with_tls_1_2.health() on gate
+    await s.expect(
         planc.succeeds(planc.do_call(gateway.with_tls_1_2, "health", on=gate)),
     )
-    await s.expect(  # :31
-        planc.fails(planc.do_call(gateway.with_tls_1_1, "health", on=gate)),
-    )
+
+    # > expect call with_tls_1_1.health() on gate fails
+    await s.expect(planc.fails(planc.do_call(gateway.with_tls_1_1, "health", on=gate)))
 
 
-@planc.scenario(  # :34
+# > scenario "only clients with a valid certificate are accepted" {
+@planc.scenario(
     PLAN,
     "only clients with a valid certificate are accepted",
     clusters=[strict],
@@ -65,21 +78,24 @@ async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
 async def test_only_clients_with_a_valid_certificate_are_accepted(
     s: planc.Scenario,
 ) -> None:
-    await s.expect(  # :39
+
+    # > expect call colleague.health() on strict
+    await s.expect(
         planc.succeeds(planc.do_call(gateway.colleague, "health", on=strict)),
     )
-    await s.expect(  # :40
-        planc.fails(planc.do_call(gateway.anybody, "health", on=strict)),
-    )
-    await s.expect(  # :41
-        planc.fails(planc.do_call(gateway.latecomer, "health", on=strict)),
-    )
-    await s.expect(  # :42
-        planc.fails(planc.do_call(gateway.stranger, "health", on=strict)),
-    )
+
+    # > expect call anybody.health() on strict fails
+    await s.expect(planc.fails(planc.do_call(gateway.anybody, "health", on=strict)))
+
+    # > expect call latecomer.health() on strict fails
+    await s.expect(planc.fails(planc.do_call(gateway.latecomer, "health", on=strict)))
+
+    # > expect call stranger.health() on strict fails
+    await s.expect(planc.fails(planc.do_call(gateway.stranger, "health", on=strict)))
 
 
-@planc.scenario(  # :45
+# > scenario "the certificate changes under load, and no request fails" {
+@planc.scenario(
     PLAN,
     "the certificate changes under load, and no request fails",
     clusters=[gate],
@@ -92,15 +108,20 @@ async def test_only_clients_with_a_valid_certificate_are_accepted(
 async def test_the_certificate_changes_under_load_and_no_request_fails(
     s: planc.Scenario,
 ) -> None:
-    before = await s.python(  # :50
-        "certificates:shown_by",
-        planc.endpoint(gate, "https"),
-    )
-    async with s.run(callers, seconds=4.0) as run:  # :51
-        run.at(2.0, planc.inject("signal", gate, "HUP"))  # :52
-    after = await s.python(  # :54
-        "certificates:shown_by",
-        planc.endpoint(gate, "https"),
-    )
-    await s.expect(after != before)  # :55
-    await s.expect(planc.error_rate() == 0.0)  # :56
+
+    # > let before = python "certificates:shown_by"(endpoint(gate, https))
+    before = await s.python("certificates:shown_by", planc.endpoint(gate, "https"))
+
+    # > run callers for 4s {
+    async with s.run(callers, seconds=4.0) as run:
+        # > at 2s send HUP to gate
+        run.at(2.0, planc.inject("signal", gate, "HUP"))
+
+    # > let after = python "certificates:shown_by"(endpoint(gate, https))
+    after = await s.python("certificates:shown_by", planc.endpoint(gate, "https"))
+
+    # > expect after != before
+    await s.expect(after != before)
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)

@@ -4,24 +4,30 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Only requests with a valid token are accepted" {
+PLAN = planc.plan(
     "Only requests with a valid token are accepted",
     source="plans/gateway/tokens.plan",
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 gateway = planc.library("systems/gateway.py")
 
-gate = planc.cluster(  # :9
+# > cluster gate {
+gate = planc.cluster(
     "gate",
     planc.nodes(1, gateway.gateway),
-    set={"rate": 1000, "key_grace": 10.0},
+    set={
+        "rate": 1000,
+        "key_grace": 10.0,
+    },
 )
 
-editors = planc.workload(  # :15
+# > workload editors on gate {
+editors = planc.workload(
     "editors",
     on=gate,
     client=gateway.editor,
@@ -31,7 +37,8 @@ editors = planc.workload(  # :15
 )
 
 
-@planc.scenario(  # :22
+# > scenario "a token is valid for 15 minutes and can be renewed once" {
+@planc.scenario(
     PLAN,
     "a token is valid for 15 minutes and can be renewed once",
     clusters=[gate],
@@ -43,8 +50,12 @@ editors = planc.workload(  # :15
 async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     s: planc.Scenario,
 ) -> None:
-    first = await s.call(gateway.door, "enter", "admin")  # :27
-    await s.expect(  # :28
+
+    # > let first = call door.enter("admin")
+    first = await s.call(gateway.door, "enter", "admin")
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -54,8 +65,12 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
             planc.var("status") == 200,
         ),
     )
-    await s.do(planc.jump(gate, planc.quantity("14min")))  # :29
-    await s.expect(  # :30
+
+    # > jump gate by 14min
+    await s.do(planc.jump(gate, planc.quantity("14min")))
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -65,8 +80,12 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
             planc.var("status") == 200,
         ),
     )
-    await s.do(planc.jump(gate, planc.quantity("2min")))  # :31
-    await s.expect(  # :32
+
+    # > jump gate by 2min
+    await s.do(planc.jump(gate, planc.quantity("2min")))
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -76,8 +95,12 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
             planc.var("status") == 401,
         ),
     )
-    second = await s.call(gateway.door, "renew", first["refresh"])  # :34
-    await s.expect(  # :35
+
+    # > let second = call door.renew(first.refresh)
+    second = await s.call(gateway.door, "renew", first["refresh"])
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -87,12 +110,13 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
             planc.var("status") == 200,
         ),
     )
-    await s.expect(  # :36
-        planc.fails(planc.do_call(gateway.door, "renew", first["refresh"])),
-    )
+
+    # > expect call door.renew(first.refresh) fails
+    await s.expect(planc.fails(planc.do_call(gateway.door, "renew", first["refresh"])))
 
 
-@planc.scenario(  # :39
+# > scenario "a token that {flaw} is rejected" {
+@planc.scenario(
     PLAN,
     planc.text("a token that ", planc.var("flaw"), " is rejected"),
     clusters=[gate],
@@ -101,7 +125,8 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     timeout=20.0,
     user_code=["forgery:token"],
 )
-@planc.cases(  # :39
+# ^
+@planc.cases(
     ["flaw"],
     [
         ["needs no signature"],
@@ -113,17 +138,26 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     ],
 )
 async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> None:
-    good = await s.call(gateway.door, "enter", "editor")  # :52
-    bad = await s.python("forgery:token", good, flaw)  # :53
-    reply = await s.http(  # :54
+
+    # > let good = call door.enter("editor")
+    good = await s.call(gateway.door, "enter", "editor")
+
+    # > let bad = python "forgery:token"(good, flaw)
+    bad = await s.python("forgery:token", good, flaw)
+
+    # > let reply = http GET "{url(gate, http)}/audit" header Authorization "...
+    reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/audit"),
         headers={"Authorization": planc.text("Bearer ", bad)},
     )
-    await s.expect(reply["status"] == 401)  # :55
+
+    # > expect reply.status == 401
+    await s.expect(reply["status"] == 401)
 
 
-@planc.scenario(  # :58
+# > scenario "keys rotate under load, and the old key expires on time" {
+@planc.scenario(
     PLAN,
     "keys rotate under load, and the old key expires on time",
     clusters=[gate],
@@ -135,12 +169,23 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
 async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
     s: planc.Scenario,
 ) -> None:
-    old = await s.call(gateway.door, "enter", "admin")  # :63
-    async with s.run(editors, seconds=3.0) as run:  # :64
-        run.at(1.0, planc.do_call(gateway.operator, "change_key"))  # :65
-        run.at(2.0, planc.do_call(gateway.operator, "change_key"))  # :66
-    await s.expect(planc.error_rate() == 0.0)  # :68
-    await s.expect(  # :69
+
+    # > let old = call door.enter("admin")
+    old = await s.call(gateway.door, "enter", "admin")
+
+    # > run editors for 3s {
+    async with s.run(editors, seconds=3.0) as run:
+        # > at 1s call operator.change_key()
+        run.at(1.0, planc.do_call(gateway.operator, "change_key"))
+
+        # > at 2s call operator.change_key()
+        run.at(2.0, planc.do_call(gateway.operator, "change_key"))
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -150,8 +195,12 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
             planc.var("status") == 200,
         ),
     )
-    await s.do(planc.jump(gate, 10.0))  # :70
-    await s.expect(  # :71
+
+    # > jump gate by 10s
+    await s.do(planc.jump(gate, 10.0))
+
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",

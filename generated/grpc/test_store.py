@@ -4,29 +4,40 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A key-value store behind gRPC keeps its promises" {
+PLAN = planc.plan(
     "A key-value store behind gRPC keeps its promises",
     source="plans/grpc/store.plan",
     tags=["grpc"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 store_2 = planc.library("systems/store.py")
 
-store = planc.cluster("store", planc.nodes(1, store_2.grpc_store))  # :7
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(1, store_2.grpc_store),
+)
 
-registers = planc.workload(  # :11
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=store_2.kv,
     clients=4,
     think=planc.quantity("20ms"),
-    mix={"read": 0.4, "write": 0.2, "cas": 0.4},
+    mix={
+        "read": 0.4,
+        "write": 0.2,
+        "cas": 0.4,
+    },
     keys=planc.keys(4, "uniform"),
 )
 
-followed = planc.workload(  # :19
+# > workload followed on store {
+followed = planc.workload(
     "followed",
     on=store,
     client=store_2.kv,
@@ -37,7 +48,8 @@ followed = planc.workload(  # :19
 )
 
 
-@planc.scenario(  # :27
+# > scenario "conditional puts are atomic, and a crash loses no write" {
+@planc.scenario(
     PLAN,
     "conditional puts are atomic, and a crash loses no write",
     clusters=[store],
@@ -47,26 +59,42 @@ followed = planc.workload(  # :19
 async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(registers, seconds=4.0) as run:  # :30
-        run.at(  # :31
+
+    # > run registers for 4s {
+    async with s.run(registers, seconds=4.0) as run:
+        # > at 2s crash n1 for 500ms
+        run.at(
             2.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :38
+# > scenario "a watch replays the changes of its key" {
+@planc.scenario(
     PLAN,
     "a watch replays the changes of its key",
     clusters=[store],
     catches=["no_replay"],
 )
 async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None:
-    await s.call(store_2.kv, "write", "colour", "red")  # :41
-    await s.call(store_2.kv, "write", "size", "large")  # :42
-    await s.call(store_2.kv, "write", "colour", "green")  # :43
-    await s.expect(  # :45
+
+    # > call kv.write("colour", "red")
+    await s.call(store_2.kv, "write", "colour", "red")
+
+    # > call kv.write("size", "large")
+    await s.call(store_2.kv, "write", "size", "large")
+
+    # > call kv.write("colour", "green")
+    await s.call(store_2.kv, "write", "colour", "green")
+
+    # > expect call feed.changes("colour", "green") has messages.value == ["r...
+    await s.expect(
         planc.answers(
             planc.do_call(store_2.feed, "changes", "colour", "green"),
             planc.var("messages")["value"] == ["red", "green"],
@@ -74,7 +102,8 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
     )
 
 
-@planc.scenario(  # :48
+# > scenario "subscribers resume after a crash and a lost connection" {
+@planc.scenario(
     PLAN,
     "subscribers resume after a crash and a lost connection",
     clusters=[store],
@@ -84,10 +113,17 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
 async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(followed, seconds=4.0) as run:  # :51
-        run.at(  # :52
+
+    # > run followed for 4s {
+    async with s.run(followed, seconds=4.0) as run:
+        # > at 1s crash n1 for 500ms
+        run.at(
             1.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
-        run.at(3.0, planc.cut(planc.node(store, "n1")))  # :53
-    await s.expect(planc.history().is_("watch-complete"))  # :56
+
+        # > at 3s cut connections of n1
+        run.at(3.0, planc.cut(planc.node(store, "n1")))
+
+    # > expect history is watch-complete
+    await s.expect(planc.history().is_("watch-complete"))

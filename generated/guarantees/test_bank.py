@@ -4,31 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Transfers preserve the total balance" {
+PLAN = planc.plan(
     "Transfers preserve the total balance",
     source="plans/guarantees/bank.plan",
     owner="payments team",
     tags=["guarantees", "bank"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 bank = planc.library("systems/bank.py")
 
-branch = planc.cluster("branch", planc.nodes(1, bank.bank))  # :8
+# > cluster branch {
+branch = planc.cluster(
+    "branch",
+    planc.nodes(1, bank.bank),
+)
 
-business = planc.workload(  # :12
+# > workload business on branch {
+business = planc.workload(
     "business",
     on=branch,
     client=bank.counter,
     clients=6,
     think=planc.quantity("10ms"),
-    mix={"pay_in": 0.3, "pay_out": 0.4, "read_all": 0.3},
+    mix={
+        "pay_in": 0.3,
+        "pay_out": 0.4,
+        "read_all": 0.3,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :20
+# > scenario "the sum of all accounts is constant" {
+@planc.scenario(
     PLAN,
     "the sum of all accounts is constant",
     clusters=[branch],
@@ -37,8 +48,11 @@ business = planc.workload(  # :12
     needs=["pause", "slow"],
 )
 async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
-    async with s.run(business, seconds=3.0) as run:  # :24
-        run.at(  # :25
+
+    # > run business for 3s {
+    async with s.run(business, seconds=3.0) as run:
+        # > at 1s slow links of all of branch by 20ms +/- 10ms for 1s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(branch)),
@@ -47,12 +61,17 @@ async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
                 seconds=1.0,
             ),
         )
-        run.at(  # :26
-            2.0,
-            planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")),
-        )
-    await s.expect(planc.history().is_("bank-total"))  # :29
-    await s.expect(planc.goodput(of="pay_out") > 5.0)  # :30
-    await s.expect(  # :31
+
+        # > at 2s pause all of branch for 500ms
+        run.at(2.0, planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")))
+
+    # > expect history is bank-total
+    await s.expect(planc.history().is_("bank-total"))
+
+    # > expect goodput of pay_out > 5/s
+    await s.expect(planc.goodput(of="pay_out") > 5.0)
+
+    # > expect availability after heal >= 90%
+    await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )

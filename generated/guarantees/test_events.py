@@ -4,20 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Watchers receive every event once and in order" {
+PLAN = planc.plan(
     "Watchers receive every event once and in order",
     source="plans/guarantees/events.plan",
     owner="platform team",
     tags=["guarantees", "watches"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 events = planc.library("systems/events.py")
 
-feed = planc.cluster("feed", planc.nodes(1, events.events))  # :8
+# > cluster feed {
+feed = planc.cluster(
+    "feed",
+    planc.nodes(1, events.events),
+)
 
-writers = planc.workload(  # :12
+# > workload writers on feed {
+writers = planc.workload(
     "writers",
     on=feed,
     client=events.keys,
@@ -27,7 +33,8 @@ writers = planc.workload(  # :12
     keys=planc.keys(3, "uniform"),
 )
 
-watchers = planc.workload(  # :20
+# > workload watchers on feed {
+watchers = planc.workload(
     "watchers",
     on=feed,
     client=events.watcher,
@@ -37,7 +44,8 @@ watchers = planc.workload(  # :20
 )
 
 
-@planc.scenario(  # :27
+# > scenario "no event is missed, duplicated or out of order" {
+@planc.scenario(
     PLAN,
     "no event is missed, duplicated or out of order",
     clusters=[feed],
@@ -47,8 +55,11 @@ watchers = planc.workload(  # :20
     user_code=[events.watcher],
 )
 async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) -> None:
-    async with s.run(writers, watchers, seconds=4.0) as run:  # :31
-        run.at(  # :32
+
+    # > run writers, watchers for 4s {
+    async with s.run(writers, watchers, seconds=4.0) as run:
+        # > at 1s slow links of all of feed by 150ms for 1s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(feed)),
@@ -56,9 +67,12 @@ async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) 
                 seconds=1.0,
             ),
         )
-        run.at(  # :33
-            3.0,
-            planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")),
-        )
-    await s.expect(planc.history().is_("watch-ordered"))  # :36
-    await s.expect(planc.history().is_("watch-complete"))  # :37
+
+        # > at 3s pause all of feed for 500ms
+        run.at(3.0, planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")))
+
+    # > expect history is watch-ordered
+    await s.expect(planc.history().is_("watch-ordered"))
+
+    # > expect history is watch-complete
+    await s.expect(planc.history().is_("watch-complete"))

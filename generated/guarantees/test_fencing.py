@@ -4,30 +4,40 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Nothing is written under a stale token" {
+PLAN = planc.plan(
     "Nothing is written under a stale token",
     source="plans/guarantees/fencing.plan",
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 locks = planc.library("systems/locks.py")
 
-house = planc.cluster("house", planc.nodes(1, locks.locks))  # :8
+# > cluster house {
+house = planc.cluster(
+    "house",
+    planc.nodes(1, locks.locks),
+)
 
-doors = planc.workload(  # :12
+# > workload doors on house {
+doors = planc.workload(
     "doors",
     on=house,
     client=locks.keys,
     clients=6,
     think=planc.quantity("20ms"),
-    mix={"acquire": 0.5, "release": 0.5},
+    mix={
+        "acquire": 0.5,
+        "release": 0.5,
+    },
     keys=planc.keys(3, "uniform"),
 )
 
-writers = planc.workload(  # :21
+# > workload writers on house {
+writers = planc.workload(
     "writers",
     on=house,
     client=locks.files,
@@ -37,7 +47,8 @@ writers = planc.workload(  # :21
 )
 
 
-@planc.scenario(  # :28
+# > scenario "fencing tokens increase, and a file rejects stale ones" {
+@planc.scenario(
     PLAN,
     "fencing tokens increase, and a file rejects stale ones",
     clusters=[house],
@@ -48,6 +59,11 @@ writers = planc.workload(  # :21
 async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(doors, writers, seconds=3.0) as run:  # :32
-        run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))  # :33
-    await s.expect(planc.history().is_("fenced"))  # :36
+
+    # > run doors, writers for 3s {
+    async with s.run(doors, writers, seconds=3.0) as run:
+        # > at 1s pause all of house for 1s
+        run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))
+
+    # > expect history is fenced
+    await s.expect(planc.history().is_("fenced"))

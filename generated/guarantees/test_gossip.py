@@ -4,34 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Updates accepted on either side of a partition reach every node" {
+PLAN = planc.plan(
     "Updates accepted on either side of a partition reach every node",
     source="plans/guarantees/gossip.plan",
     owner="social team",
     tags=["guarantees", "crdt"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 gossip = planc.library("systems/gossip.py")
 
-circle = planc.cluster(  # :8
+# > cluster circle {
+circle = planc.cluster(
     "circle",
     planc.nodes(3, gossip.gossip),
     links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
 )
 
-labelling = planc.workload(  # :13
+# > workload labelling on circle {
+labelling = planc.workload(
     "labelling",
     on=circle,
     client=gossip.labels,
     clients=6,
     think=planc.quantity("40ms"),
-    mix={"add": 0.8, "read": 0.2},
+    mix={
+        "add": 0.8,
+        "read": 0.2,
+    },
     keys=planc.keys(3, "uniform"),
 )
 
-liking = planc.workload(  # :21
+# > workload liking on circle {
+liking = planc.workload(
     "liking",
     on=circle,
     client=gossip.likes,
@@ -42,7 +49,8 @@ liking = planc.workload(  # :21
 )
 
 
-@planc.scenario(  # :29
+# > scenario "labels survive a partition and converge on all nodes" {
+@planc.scenario(
     PLAN,
     "labels survive a partition and converge on all nodes",
     clusters=[circle],
@@ -53,15 +61,26 @@ liking = planc.workload(  # :21
 async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(labelling, seconds=6.0) as run:  # :33
-        run.at(  # :34
+
+    # > run labelling for 6s {
+    async with s.run(labelling, seconds=6.0) as run:
+        # > at 1s partition n1 | others for 3s
+        run.at(
             1.0,
             planc.partition(planc.node(circle, "n1"), planc.others(), seconds=3.0),
         )
-    await s.wait(2.0)  # :36
-    await s.expect(planc.history().is_("set-total", model="set"))  # :38
-    await s.expect(planc.history().is_("replicas-equal"))  # :39
-    await s.expect(  # :40
+
+    # > wait 2s
+    await s.wait(2.0)
+
+    # > expect history is set-total as set
+    await s.expect(planc.history().is_("set-total", model="set"))
+
+    # > expect history is replicas-equal
+    await s.expect(planc.history().is_("replicas-equal"))
+
+    # > expect availability over time during faults >= 90%
+    await s.expect(
         planc.availability_over_time(
             window=planc.during_faults(),
         )
@@ -69,7 +88,8 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     )
 
 
-@planc.scenario(  # :43
+# > scenario "every like is counted exactly once" {
+@planc.scenario(
     PLAN,
     "every like is counted exactly once",
     clusters=[circle],
@@ -78,8 +98,11 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     needs=["partition"],
 )
 async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
-    async with s.run(liking, seconds=6.0) as run:  # :47
-        run.at(  # :48
+
+    # > run liking for 6s {
+    async with s.run(liking, seconds=6.0) as run:
+        # > at 1s partition n1 | n2 | n3 for 3s
+        run.at(
             1.0,
             planc.partition(
                 planc.node(circle, "n1"),
@@ -88,6 +111,12 @@ async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
                 seconds=3.0,
             ),
         )
-    await s.wait(2.0)  # :50
-    await s.expect(planc.history().is_("counter-total"))  # :52
-    await s.expect(planc.history().is_("replicas-equal"))  # :53
+
+    # > wait 2s
+    await s.wait(2.0)
+
+    # > expect history is counter-total
+    await s.expect(planc.history().is_("counter-total"))
+
+    # > expect history is replicas-equal
+    await s.expect(planc.history().is_("replicas-equal"))

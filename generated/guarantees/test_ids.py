@@ -4,20 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "No id is issued twice, even under clock faults" {
+PLAN = planc.plan(
     "No id is issued twice, even under clock faults",
     source="plans/guarantees/ids.plan",
     owner="platform team",
     tags=["guarantees", "ids"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 ids = planc.library("systems/ids.py")
 
-office = planc.cluster("office", planc.nodes(3, ids.ids))  # :8
+# > cluster office {
+office = planc.cluster(
+    "office",
+    planc.nodes(3, ids.ids),
+)
 
-numbering = planc.workload(  # :12
+# > workload numbering on office {
+numbering = planc.workload(
     "numbering",
     on=office,
     client=ids.numbers,
@@ -27,7 +33,8 @@ numbering = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :19
+# > scenario "ids are unique without coordination between nodes" {
+@planc.scenario(
     PLAN,
     "ids are unique without coordination between nodes",
     clusters=[office],
@@ -38,6 +45,11 @@ numbering = planc.workload(  # :12
 async def test_ids_are_unique_without_coordination_between_nodes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(numbering, seconds=2.0) as run:  # :23
-        run.at(1.0, planc.jump(planc.each(office), -1.0))  # :24
-    await s.expect(planc.history().is_("unique-ids"))  # :27
+
+    # > run numbering for 2s {
+    async with s.run(numbering, seconds=2.0) as run:
+        # > at 1s jump each of office by -1s
+        run.at(1.0, planc.jump(planc.each(office), -1.0))
+
+    # > expect history is unique-ids
+    await s.expect(planc.history().is_("unique-ids"))

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A long-running server leaks no resources" {
+PLAN = planc.plan(
     "A long-running server leaks no resources",
     source="plans/guarantees/leaks.plan",
     owner="platform team",
     tags=["guarantees", "leaks"],
     severity="medium",
     about="Fits a trend line to two samples a second, so that warm-up does not count as a leak.",
-    version=3,
+    version=4,
 )
 
 leaks = planc.library("systems/leaks.py")
 
-desk = planc.cluster("desk", planc.nodes(2, leaks.leaks))  # :9
+# > cluster desk {
+desk = planc.cluster(
+    "desk",
+    planc.nodes(2, leaks.leaks),
+)
 
-visits = planc.workload(  # :13
+# > workload visits on desk {
+visits = planc.workload(
     "visits",
     on=desk,
     client=leaks.visitor,
@@ -28,7 +34,8 @@ visits = planc.workload(  # :13
 )
 
 
-@planc.scenario(  # :20
+# > scenario "neither memory nor open files grow with the number of visit...
+@planc.scenario(
     PLAN,
     "neither memory nor open files grow with the number of visits",
     clusters=[desk],
@@ -40,19 +47,31 @@ visits = planc.workload(  # :13
 async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=2.0):  # :25
+
+    # > run visits for 2s
+    async with s.run(visits, seconds=2.0):
         pass
-    s.mark("warm")  # :26
-    async with s.run(visits, seconds=8.0):  # :27
+
+    # > mark "warm"
+    s.mark("warm")
+
+    # > run visits for 8s
+    async with s.run(visits, seconds=8.0):
         pass
-    s.mark("end")  # :28
-    await s.expect(  # :30
+
+    # > mark "end"
+    s.mark("end")
+
+    # > expect memory growth of desk between "warm" and "end" < 4MiB
+    await s.expect(
         planc.memory_growth(
             desk,
             window=planc.between_marks("warm", "end"),
         )
         < planc.quantity("4MiB"),
     )
-    await s.expect(  # :31
+
+    # > expect open files growth of desk between "warm" and "end" < 20
+    await s.expect(
         planc.open_files_growth(desk, window=planc.between_marks("warm", "end")) < 20,
     )

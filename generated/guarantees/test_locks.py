@@ -4,31 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A lock has one holder at a time, and an expired lease permits n...
+PLAN = planc.plan(
     "A lock has one holder at a time, and an expired lease permits no write",
     source="plans/guarantees/locks.plan",
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 locks = planc.library("systems/locks.py")
 
-house = planc.cluster("house", planc.nodes(1, locks.locks))  # :8
+# > cluster house {
+house = planc.cluster(
+    "house",
+    planc.nodes(1, locks.locks),
+)
 
-doors = planc.workload(  # :12
+# > workload doors on house {
+doors = planc.workload(
     "doors",
     on=house,
     client=locks.keys,
     clients=6,
     think=planc.quantity("20ms"),
-    mix={"acquire": 0.5, "release": 0.5},
+    mix={
+        "acquire": 0.5,
+        "release": 0.5,
+    },
     keys=planc.keys(3, "uniform"),
 )
 
 
-@planc.scenario(  # :20
+# > scenario "no two clients hold a lease at the same time" {
+@planc.scenario(
     PLAN,
     "no two clients hold a lease at the same time",
     clusters=[house],
@@ -37,8 +47,11 @@ doors = planc.workload(  # :12
     needs=["pause", "slow"],
 )
 async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -> None:
-    async with s.run(doors, seconds=5.0) as run:  # :24
-        run.at(  # :25
+
+    # > run doors for 5s {
+    async with s.run(doors, seconds=5.0) as run:
+        # > at 1s slow links of all of house by 30ms +/- 20ms for 1s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(house)),
@@ -47,12 +60,19 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
                 seconds=1.0,
             ),
         )
-        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :26
-    await s.expect(planc.history().is_("mutually-exclusive"))  # :29
-    await s.expect(planc.history().is_("linearizable", model="lease"))  # :30
+
+        # > at 3s pause all of house for 1s
+        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))
+
+    # > expect history is mutually-exclusive
+    await s.expect(planc.history().is_("mutually-exclusive"))
+
+    # > expect history is linearizable as lease
+    await s.expect(planc.history().is_("linearizable", model="lease"))
 
 
-@planc.scenario(  # :33
+# > scenario "a clock jump does not change the duration of a lease" {
+@planc.scenario(
     PLAN,
     "a clock jump does not change the duration of a lease",
     clusters=[house],
@@ -63,13 +83,22 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
 async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     s: planc.Scenario,
 ) -> None:
-    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :37
-    await s.do(planc.jump(planc.node(house, "n1"), planc.quantity("1h")))  # :38
-    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :39
-    await s.expect(second["outcome"] == "fail")  # :40
+
+    # > call keys.acquire("door", "ann", 10) on house
+    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)
+
+    # > jump house.n1 by 1h
+    await s.do(planc.jump(planc.node(house, "n1"), planc.quantity("1h")))
+
+    # > let second = call keys.acquire("door", "ben", 10) on house
+    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)
+
+    # > expect second.outcome == "fail"
+    await s.expect(second["outcome"] == "fail")
 
 
-@planc.scenario(  # :43
+# > scenario "a client paused past the end of its lease cannot write" {
+@planc.scenario(
     PLAN,
     "a client paused past the end of its lease cannot write",
     clusters=[house],
@@ -79,10 +108,24 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
 async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
     s: planc.Scenario,
 ) -> None:
-    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :47
-    await s.wait(planc.quantity("1500ms"))  # :48
-    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :49
-    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :50
-    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :51
-    await s.expect(ben > ann)  # :53
-    await s.expect(late["outcome"] == "fail")  # :54
+
+    # > let ann = call keys.acquire("file", "ann", 1) on house
+    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)
+
+    # > wait 1500ms
+    await s.wait(planc.quantity("1500ms"))
+
+    # > let ben = call keys.acquire("file", "ben", 10) on house
+    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)
+
+    # > call files.write("file", "by ben", ben) on house
+    await s.call(locks.files, "write", "file", "by ben", ben, on=house)
+
+    # > let late = call files.write("file", "by ann", ann) on house
+    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)
+
+    # > expect ben > ann
+    await s.expect(ben > ann)
+
+    # > expect late.outcome == "fail"
+    await s.expect(late["outcome"] == "fail")

@@ -4,37 +4,49 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The storefront and the warehouse agree" {
+PLAN = planc.plan(
     "The storefront and the warehouse agree",
     source="plans/guarantees/orders.plan",
     owner="orders team",
     tags=["guarantees", "orders"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 orders = planc.library("systems/orders.py")
 
-depot = planc.cluster("depot", planc.nodes(1, orders.warehouse, name="depot1"))  # :8
+# > cluster depot {
+depot = planc.cluster(
+    "depot",
+    planc.nodes(1, orders.warehouse, name="depot1"),
+)
 
-front = planc.cluster(  # :12
+# > cluster front {
+front = planc.cluster(
     "front",
     planc.nodes(1, orders.storefront, name="front1"),
     set={"warehouse": planc.url(depot, "http")},
 )
 
-customers = planc.workload(  # :17
+# > workload customers on front {
+customers = planc.workload(
     "customers",
     on=front,
     client=orders.shop,
     clients=4,
     rate=20.0,
-    mix={"place": 0.5, "set_price": 0.2, "price": 0.3},
+    mix={
+        "place": 0.5,
+        "set_price": 0.2,
+        "price": 0.3,
+    },
     keys=planc.keys(3, "uniform"),
 )
 
 
-@planc.scenario(  # :25
+# > scenario "every order is shipped once, and prices are current" {
+@planc.scenario(
     PLAN,
     "every order is shipped once, and prices are current",
     clusters=[depot, front],
@@ -45,10 +57,17 @@ customers = planc.workload(  # :17
 async def test_every_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(customers, seconds=7.0) as run:  # :29
-        run.at(1.0, planc.partition(front, depot, seconds=2.0))  # :30
-        run.at(2.0, planc.crash(front, seconds=planc.quantity("500ms")))  # :31
-    await s.expect(  # :34
+
+    # > run customers for 7s {
+    async with s.run(customers, seconds=7.0) as run:
+        # > at 1s partition front | depot for 2s
+        run.at(1.0, planc.partition(front, depot, seconds=2.0))
+
+        # > at 2s crash front for 500ms
+        run.at(2.0, planc.crash(front, seconds=planc.quantity("500ms")))
+
+    # > expect every acknowledged shop.place appears exactly once in call sto...
+    await s.expect(
         planc.appears(
             planc.operations_of(orders.shop, "place", acknowledged=True),
             "exactly once",
@@ -57,7 +76,9 @@ async def test_every_order_is_shipped_once_and_prices_are_current(
             within=3.0,
         ),
     )
-    await s.expect(  # :35
+
+    # > expect call shop.price(item) on front agrees with call stock.price(it...
+    await s.expect(
         planc.agrees(
             planc.do_call(orders.shop, "price", planc.var("item"), on=front),
             planc.do_call(orders.stock, "price", planc.var("item"), on=depot),

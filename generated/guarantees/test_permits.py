@@ -4,32 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A semaphore never grants more permits than it has" {
+PLAN = planc.plan(
     "A semaphore never grants more permits than it has",
     source="plans/guarantees/permits.plan",
     owner="platform team",
     tags=["guarantees", "models"],
     severity="medium",
     about="Checks a data type that planc has no checker for against a custom model: systems/semaphore.py.",
-    version=3,
+    version=4,
 )
 
 permits = planc.library("systems/permits.py")
 
-gate = planc.cluster("gate", planc.nodes(1, permits.permits))  # :9
+# > cluster gate {
+gate = planc.cluster(
+    "gate",
+    planc.nodes(1, permits.permits),
+)
 
-visitors = planc.workload(  # :13
+# > workload visitors on gate {
+visitors = planc.workload(
     "visitors",
     on=gate,
     client=permits.turnstile,
     clients=5,
     think=planc.quantity("10ms"),
-    mix={"take": 0.55, "give": 0.45},
+    mix={
+        "take": 0.55,
+        "give": 0.45,
+    },
     operations=400,
 )
 
 
-@planc.scenario(  # :21
+# > scenario "at most three permits are held under concurrent requests" {
+@planc.scenario(
     PLAN,
     "at most three permits are held under concurrent requests",
     clusters=[gate],
@@ -40,8 +50,11 @@ visitors = planc.workload(  # :13
 async def test_at_most_three_permits_are_held_under_concurrent_requests(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visitors) as run:  # :25
-        run.at(  # :26
+
+    # > run visitors {
+    async with s.run(visitors) as run:
+        # > at 500ms slow links of all of gate by 10ms +/- 10ms for 1s
+        run.at(
             planc.quantity("500ms"),
             planc.slow(
                 planc.links_of(planc.all_of(gate)),
@@ -50,6 +63,6 @@ async def test_at_most_three_permits_are_held_under_concurrent_requests(
                 seconds=1.0,
             ),
         )
-    await s.expect(  # :29
-        planc.history().is_("linearizable", model="semaphore:semaphore"),
-    )
+
+    # > expect history is linearizable as python "semaphore:semaphore"
+    await s.expect(planc.history().is_("linearizable", model="semaphore:semaphore"))

@@ -4,55 +4,69 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A client that stays with one replica never sees older state" {
+PLAN = planc.plan(
     "A client that stays with one replica never sees older state",
     source="plans/guarantees/replicas.plan",
     owner="storage team",
     tags=["guarantees", "replicas"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 replicas = planc.library("systems/replicas.py")
 
-group = planc.cluster(  # :8
+# > cluster group {
+group = planc.cluster(
     "group",
     planc.nodes(3, replicas.replicas),
     links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
 )
 
-few = planc.workload(  # :13
+# > workload few on group {
+few = planc.workload(
     "few",
     on=group,
     client=replicas.kv,
     clients=3,
     think=planc.quantity("20ms"),
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(2, "uniform"),
     operations=60,
 )
 
-many = planc.workload(  # :22
+# > workload many on group {
+many = planc.workload(
     "many",
     on=group,
     client=replicas.kv,
     clients=6,
     think=planc.quantity("10ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-def far_followers(length: planc.Expr) -> planc.Action:  # :31
-    return planc.fault(  # :31
+# > fault far_followers(length) {
+def far_followers(length: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "far_followers",
-        planc.slow(  # :32
+        # > slow links n1 -> n2 by 150ms +/- 50ms for length
+        planc.slow(
             planc.links_to(planc.node(group, "n1"), planc.node(group, "n2")),
             planc.quantity("150ms"),
             jitter=planc.quantity("50ms"),
             seconds=length,
         ),
-        planc.slow(  # :33
+        # > slow links n1 -> n3 by 300ms +/- 50ms for length
+        planc.slow(
             planc.links_to(planc.node(group, "n1"), planc.node(group, "n3")),
             planc.quantity("300ms"),
             jitter=planc.quantity("50ms"),
@@ -61,7 +75,8 @@ def far_followers(length: planc.Expr) -> planc.Action:  # :31
     )
 
 
-@planc.scenario(  # :36
+# > scenario "the history is sequentially consistent but not linearizable" {
+@planc.scenario(
     PLAN,
     "the history is sequentially consistent but not linearizable",
     clusters=[group],
@@ -72,13 +87,21 @@ def far_followers(length: planc.Expr) -> planc.Action:  # :31
 async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(few) as run:  # :40
-        run.at(0.0, far_followers(planc.let("length", 30.0)))  # :41
-    await s.expect(planc.history().is_("sequential"))  # :44
-    await s.expect(planc.history().is_not("linearizable"))  # :45
+
+    # > run few {
+    async with s.run(few) as run:
+        # > at 0s far_followers(30s)
+        run.at(0.0, far_followers(planc.let("length", 30.0)))
+
+    # > expect history is sequential
+    await s.expect(planc.history().is_("sequential"))
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
 
 
-@planc.scenario(  # :48
+# > scenario "sessions read their own writes, and their reads are monoton...
+@planc.scenario(
     PLAN,
     "sessions read their own writes, and their reads are monotonic",
     clusters=[group],
@@ -89,9 +112,20 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
 async def test_sessions_read_their_own_writes_and_their_reads_are_monotonic(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(many, seconds=4.0) as run:  # :52
-        run.at(1.0, far_followers(planc.let("length", 3.0)))  # :53
-    await s.expect(planc.history().is_("read-your-writes"))  # :56
-    await s.expect(planc.history().is_("monotonic-reads"))  # :57
-    await s.expect(planc.history().is_("monotonic-writes"))  # :58
-    await s.expect(planc.history().is_("writes-follow-reads"))  # :59
+
+    # > run many for 4s {
+    async with s.run(many, seconds=4.0) as run:
+        # > at 1s far_followers(3s)
+        run.at(1.0, far_followers(planc.let("length", 3.0)))
+
+    # > expect history is read-your-writes
+    await s.expect(planc.history().is_("read-your-writes"))
+
+    # > expect history is monotonic-reads
+    await s.expect(planc.history().is_("monotonic-reads"))
+
+    # > expect history is monotonic-writes
+    await s.expect(planc.history().is_("monotonic-writes"))
+
+    # > expect history is writes-follow-reads
+    await s.expect(planc.history().is_("writes-follow-reads"))

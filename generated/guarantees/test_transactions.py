@@ -4,26 +4,33 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Transactions provide the configured isolation level" {
+PLAN = planc.plan(
     "Transactions provide the configured isolation level",
     source="plans/guarantees/transactions.plan",
     owner="storage team",
     tags=["guarantees", "transactions"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 transactions = planc.library("systems/transactions.py")
 
-serial = planc.cluster("serial", planc.nodes(1, transactions.transactions))  # :8
+# > cluster serial {
+serial = planc.cluster(
+    "serial",
+    planc.nodes(1, transactions.transactions),
+)
 
-snapshot = planc.cluster(  # :12
+# > cluster snapshot {
+snapshot = planc.cluster(
     "snapshot",
     planc.nodes(1, transactions.transactions),
     set={"isolation": "snapshot"},
 )
 
-strictly = planc.workload(  # :17
+# > workload strictly on serial {
+strictly = planc.workload(
     "strictly",
     on=serial,
     client=transactions.sql,
@@ -33,7 +40,8 @@ strictly = planc.workload(  # :17
     keys=planc.keys(4, "uniform"),
 )
 
-loosely = planc.workload(  # :25
+# > workload loosely on snapshot {
+loosely = planc.workload(
     "loosely",
     on=snapshot,
     client=transactions.sql,
@@ -44,7 +52,8 @@ loosely = planc.workload(  # :25
 )
 
 
-@planc.scenario(  # :33
+# > scenario "serializable transactions are strictly serializable" {
+@planc.scenario(
     PLAN,
     "serializable transactions are strictly serializable",
     clusters=[serial],
@@ -55,8 +64,11 @@ loosely = planc.workload(  # :25
 async def test_serializable_transactions_are_strictly_serializable(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(strictly, seconds=3.0) as run:  # :37
-        run.at(  # :38
+
+    # > run strictly for 3s {
+    async with s.run(strictly, seconds=3.0) as run:
+        # > at 1s slow links of all of serial by 20ms for 1s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_of(planc.all_of(serial)),
@@ -64,14 +76,21 @@ async def test_serializable_transactions_are_strictly_serializable(
                 seconds=1.0,
             ),
         )
-    await s.expect(planc.history().is_("strict-serializable"))  # :41
-    await s.expect(planc.goodput() > 10.0)  # :42
-    await s.expect(  # :43
+
+    # > expect history is strict-serializable
+    await s.expect(planc.history().is_("strict-serializable"))
+
+    # > expect goodput > 10/s
+    await s.expect(planc.goodput() > 10.0)
+
+    # > expect availability after heal >= 90%
+    await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )
 
 
-@planc.scenario(  # :46
+# > scenario "snapshot isolation prevents lost updates and dirty reads bu...
+@planc.scenario(
     PLAN,
     "snapshot isolation prevents lost updates and dirty reads but allows write skew",
     clusters=[snapshot],
@@ -81,7 +100,13 @@ async def test_serializable_transactions_are_strictly_serializable(
 async def test_snapshot_isolation_prevents_lost_updates_and_dirty_reads(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(loosely, seconds=3.0):  # :50
+
+    # > run loosely for 3s
+    async with s.run(loosely, seconds=3.0):
         pass
-    await s.expect(planc.history().is_("snapshot-isolated"))  # :52
-    await s.expect(planc.history().is_not("serializable"))  # :53
+
+    # > expect history is snapshot-isolated
+    await s.expect(planc.history().is_("snapshot-isolated"))
+
+    # > expect history is not serializable
+    await s.expect(planc.history().is_not("serializable"))

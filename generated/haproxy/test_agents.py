@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "HAProxy follows the capacity that its backends report" {
+PLAN = planc.plan(
     "HAProxy follows the capacity that its backends report",
     source="plans/haproxy/agents.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="high",
     about="An agent on each backend reports five times a second what share of its weight the backend can take.",
-    version=3,
+    version=4,
 )
 
 haproxy = planc.library("systems/haproxy.py")
 
-talkative = planc.cluster(  # :10
+# > cluster talkative {
+talkative = planc.cluster(
     "talkative",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -26,7 +28,8 @@ talkative = planc.cluster(  # :10
     },
 )
 
-guests = planc.workload(  # :17
+# > workload guests on talkative {
+guests = planc.workload(
     "guests",
     on=talkative,
     client=haproxy.web,
@@ -35,7 +38,8 @@ guests = planc.workload(  # :17
     operations=600,
 )
 
-regulars = planc.workload(  # :24
+# > workload regulars on talkative {
+regulars = planc.workload(
     "regulars",
     on=talkative,
     client=haproxy.web,
@@ -44,7 +48,8 @@ regulars = planc.workload(  # :24
     mix={"ask": 1.0},
 )
 
-late_guests = planc.workload(  # :31
+# > workload late_guests on talkative {
+late_guests = planc.workload(
     "late_guests",
     on=talkative,
     client=haproxy.web,
@@ -54,7 +59,8 @@ late_guests = planc.workload(  # :31
 )
 
 
-@planc.scenario(  # :38
+# > scenario "a backend with a fifth of its {resource} left gets a fifth ...
+@planc.scenario(
     PLAN,
     planc.text(
         "a backend with a fifth of its ",
@@ -68,32 +74,52 @@ late_guests = planc.workload(  # :31
     only_on=["local", "docker"],
     user_code=["balance:shares"],
 )
-@planc.cases(["resource"], [["cpu"], ["memory"], ["gpu"]])  # :38
+# ^
+@planc.cases(
+    ["resource"],
+    [
+        ["cpu"],
+        ["memory"],
+        ["gpu"],
+    ],
+)
 async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     s: planc.Scenario,
     resource: planc.Expr,
 ) -> None:
-    await s.call(  # :49
+
+    # > call nurse.has_free(resource, 20) on n1
+    await s.call(
         haproxy.nurse,
         "has_free",
         resource,
         20,
         on=planc.node(talkative, "n1"),
     )
-    await s.eventually(  # :50
+
+    # > eventually within 5s lb.status.n1.weight == 20
+    await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 20,
         within=5.0,
     )
-    async with s.run(guests):  # :51
+
+    # > run guests
+    async with s.run(guests):
         pass
-    share = await s.python("balance:shares", planc.history())  # :52
-    await s.expect(  # :53
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 7% and share.n1 < 11%
+    await s.expect(
         planc.both(
             share["n1"] > planc.quantity("7%"),
             share["n1"] < planc.quantity("11%"),
         ),
     )
-    await s.expect(  # :54
+
+    # > expect share.n2 > 43% and share.n3 > 43%
+    await s.expect(
         planc.both(
             share["n2"] > planc.quantity("43%"),
             share["n3"] > planc.quantity("43%"),
@@ -101,7 +127,8 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     )
 
 
-@planc.scenario(  # :57
+# > scenario "a backend with no capacity left gets no requests until it r...
+@planc.scenario(
     PLAN,
     "a backend with no capacity left gets no requests until it recovers",
     clusters=[talkative],
@@ -114,42 +141,57 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
 async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     s: planc.Scenario,
 ) -> None:
-    await s.call(  # :63
-        haproxy.nurse,
-        "has_free",
-        "memory",
-        0,
-        on=planc.node(talkative, "n1"),
-    )
-    await s.eventually(  # :64
+
+    # > call nurse.has_free("memory", 0) on n1
+    await s.call(haproxy.nurse, "has_free", "memory", 0, on=planc.node(talkative, "n1"))
+
+    # > eventually within 5s lb.status.n1.state == "DRAIN"
+    await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "DRAIN",
         within=5.0,
     )
-    async with s.run(guests):  # :65
+
+    # > run guests
+    async with s.run(guests):
         pass
-    drained = await s.python("balance:shares", planc.history(), "guests")  # :66
-    await s.expect(drained["n1"] == 0.0)  # :67
-    await s.call(  # :69
+
+    # > let drained = python "balance:shares"(history, "guests")
+    drained = await s.python("balance:shares", planc.history(), "guests")
+
+    # > expect drained.n1 == 0%
+    await s.expect(drained["n1"] == 0.0)
+
+    # > call nurse.has_free("memory", 100) on n1
+    await s.call(
         haproxy.nurse,
         "has_free",
         "memory",
         100,
         on=planc.node(talkative, "n1"),
     )
-    await s.eventually(  # :70
+
+    # > eventually within 5s lb.status.n1.state == "UP" and lb.status.n1.weig...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "UP",
             planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
         ),
         within=5.0,
     )
-    async with s.run(late_guests):  # :71
+
+    # > run late_guests
+    async with s.run(late_guests):
         pass
-    back = await s.python("balance:shares", planc.history(), "late_guests")  # :72
-    await s.expect(back["n1"] > planc.quantity("32%"))  # :73
+
+    # > let back = python "balance:shares"(history, "late_guests")
+    back = await s.python("balance:shares", planc.history(), "late_guests")
+
+    # > expect back.n1 > 32%
+    await s.expect(back["n1"] > planc.quantity("32%"))
 
 
-@planc.scenario(  # :76
+# > scenario "a slow backend gets fewer requests until it is fast again" {
+@planc.scenario(
     PLAN,
     "a slow backend gets fewer requests until it is fast again",
     clusters=[talkative],
@@ -162,27 +204,50 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
 async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
     s: planc.Scenario,
 ) -> None:
-    await s.call(haproxy.nurse, "thinks", 500, on=planc.node(talkative, "n1"))  # :82
-    async with s.run(regulars, seconds=4.0) as run:  # :83
-        run.at(  # :84
+
+    # > call nurse.thinks(500) on n1
+    await s.call(haproxy.nurse, "thinks", 500, on=planc.node(talkative, "n1"))
+
+    # > run regulars for 4s {
+    async with s.run(regulars, seconds=4.0) as run:
+        # > at 1s eventually within 3s lb.status.n1.weight < 25
+        run.at(
             1.0,
             planc.do_eventually(
                 planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] < 25,
                 within=3.0,
             ),
         )
-    async with s.run(guests):  # :86
+
+    # > run guests
+    async with s.run(guests):
         pass
-    slow = await s.python("balance:shares", planc.history(), "guests")  # :87
-    await s.expect(slow["n1"] < planc.quantity("15%"))  # :88
-    await s.call(haproxy.nurse, "thinks", 5, on=planc.node(talkative, "n1"))  # :90
-    async with s.run(regulars, seconds=6.0):  # :91
+
+    # > let slow = python "balance:shares"(history, "guests")
+    slow = await s.python("balance:shares", planc.history(), "guests")
+
+    # > expect slow.n1 < 15%
+    await s.expect(slow["n1"] < planc.quantity("15%"))
+
+    # > call nurse.thinks(5) on n1
+    await s.call(haproxy.nurse, "thinks", 5, on=planc.node(talkative, "n1"))
+
+    # > run regulars for 6s
+    async with s.run(regulars, seconds=6.0):
         pass
-    await s.eventually(  # :92
+
+    # > eventually within 5s lb.status.n1.weight == 100
+    await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
         within=5.0,
     )
-    async with s.run(late_guests):  # :93
+
+    # > run late_guests
+    async with s.run(late_guests):
         pass
-    fast = await s.python("balance:shares", planc.history(), "late_guests")  # :94
-    await s.expect(fast["n1"] > planc.quantity("30%"))  # :95
+
+    # > let fast = python "balance:shares"(history, "late_guests")
+    fast = await s.python("balance:shares", planc.history(), "late_guests")
+
+    # > expect fast.n1 > 30%
+    await s.expect(fast["n1"] > planc.quantity("30%"))

@@ -4,32 +4,39 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "HAProxy distributes requests according to its algorithm" {
+PLAN = planc.plan(
     "HAProxy distributes requests according to its algorithm",
     source="plans/haproxy/balancing.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="high",
     about="Runs Debian's HAProxy in front of three backends, all as real processes.",
-    version=3,
+    version=4,
 )
 
 haproxy = planc.library("systems/haproxy.py")
 
-fair = planc.cluster(  # :10
+# > cluster fair {
+fair = planc.cluster(
     "fair",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
 )
 
-weighted = planc.cluster(  # :15
+# > cluster weighted {
+weighted = planc.cluster(
     "weighted",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "static-rr", "weights": [1, 2, 3]},
+    set={
+        "balance": "static-rr",
+        "weights": [1, 2, 3],
+    },
 )
 
-uneven = planc.cluster(  # :22
+# > cluster uneven {
+uneven = planc.cluster(
     "uneven",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -43,7 +50,8 @@ uneven = planc.cluster(  # :22
     },
 )
 
-strong_and_fast = planc.cluster(  # :30
+# > cluster strong_and_fast {
+strong_and_fast = planc.cluster(
     "strong_and_fast",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -58,7 +66,8 @@ strong_and_fast = planc.cluster(  # :30
     },
 )
 
-two_choices = planc.cluster(  # :38
+# > cluster two_choices {
+two_choices = planc.cluster(
     "two_choices",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -72,7 +81,8 @@ two_choices = planc.cluster(  # :38
     },
 )
 
-filled_up = planc.cluster(  # :45
+# > cluster filled_up {
+filled_up = planc.cluster(
     "filled_up",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -87,7 +97,8 @@ filled_up = planc.cluster(  # :45
     },
 )
 
-in_turn = planc.workload(  # :53
+# > workload in_turn on fair {
+in_turn = planc.workload(
     "in_turn",
     on=fair,
     client=haproxy.web,
@@ -96,7 +107,8 @@ in_turn = planc.workload(  # :53
     operations=600,
 )
 
-by_weight = planc.workload(  # :60
+# > workload by_weight on weighted {
+by_weight = planc.workload(
     "by_weight",
     on=weighted,
     client=haproxy.web,
@@ -105,7 +117,8 @@ by_weight = planc.workload(  # :60
     operations=600,
 )
 
-to_the_idle = planc.workload(  # :67
+# > workload to_the_idle on uneven {
+to_the_idle = planc.workload(
     "to_the_idle",
     on=uneven,
     client=haproxy.web,
@@ -114,7 +127,8 @@ to_the_idle = planc.workload(  # :67
     operations=600,
 )
 
-to_the_strong = planc.workload(  # :74
+# > workload to_the_strong on strong_and_fast {
+to_the_strong = planc.workload(
     "to_the_strong",
     on=strong_and_fast,
     client=haproxy.web,
@@ -123,7 +137,8 @@ to_the_strong = planc.workload(  # :74
     operations=500,
 )
 
-to_the_idler_of_two = planc.workload(  # :81
+# > workload to_the_idler_of_two on two_choices {
+to_the_idler_of_two = planc.workload(
     "to_the_idler_of_two",
     on=two_choices,
     client=haproxy.web,
@@ -132,7 +147,8 @@ to_the_idler_of_two = planc.workload(  # :81
     operations=600,
 )
 
-a_few = planc.workload(  # :88
+# > workload a_few on filled_up {
+a_few = planc.workload(
     "a_few",
     on=filled_up,
     client=haproxy.web,
@@ -141,7 +157,8 @@ a_few = planc.workload(  # :88
     operations=200,
 )
 
-some_more = planc.workload(  # :95
+# > workload some_more on filled_up {
+some_more = planc.workload(
     "some_more",
     on=filled_up,
     client=haproxy.web,
@@ -150,7 +167,8 @@ some_more = planc.workload(  # :95
     operations=300,
 )
 
-crowd = planc.workload(  # :102
+# > workload crowd on fair {
+crowd = planc.workload(
     "crowd",
     on=fair,
     client=haproxy.web,
@@ -160,7 +178,8 @@ crowd = planc.workload(  # :102
 )
 
 
-@planc.scenario(  # :109
+# > scenario "with round robin, all backends get equal shares" {
+@planc.scenario(
     PLAN,
     "with round robin, all backends get equal shares",
     clusters=[fair],
@@ -173,10 +192,16 @@ crowd = planc.workload(  # :102
 async def test_with_round_robin_all_backends_get_equal_shares(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(in_turn):  # :115
+
+    # > run in_turn
+    async with s.run(in_turn):
         pass
-    share = await s.python("balance:shares", planc.history())  # :116
-    await s.expect(  # :117
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 32% and share.n2 > 32% and share.n3 > 32%
+    await s.expect(
         planc.both(
             planc.both(
                 share["n1"] > planc.quantity("32%"),
@@ -185,10 +210,13 @@ async def test_with_round_robin_all_backends_get_equal_shares(
             share["n3"] > planc.quantity("32%"),
         ),
     )
-    await s.expect(planc.error_rate() == 0.0)  # :118
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
 
 
-@planc.scenario(  # :121
+# > scenario "with weights, shares are in the ratio 1 to 2 to 3" {
+@planc.scenario(
     PLAN,
     "with weights, shares are in the ratio 1 to 2 to 3",
     clusters=[weighted],
@@ -201,22 +229,32 @@ async def test_with_round_robin_all_backends_get_equal_shares(
 async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(by_weight):  # :127
+
+    # > run by_weight
+    async with s.run(by_weight):
         pass
-    share = await s.python("balance:shares", planc.history())  # :128
-    await s.expect(  # :129
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 15% and share.n1 < 18%
+    await s.expect(
         planc.both(
             share["n1"] > planc.quantity("15%"),
             share["n1"] < planc.quantity("18%"),
         ),
     )
-    await s.expect(  # :130
+
+    # > expect share.n2 > 32% and share.n2 < 35%
+    await s.expect(
         planc.both(
             share["n2"] > planc.quantity("32%"),
             share["n2"] < planc.quantity("35%"),
         ),
     )
-    await s.expect(  # :131
+
+    # > expect share.n3 > 48% and share.n3 < 52%
+    await s.expect(
         planc.both(
             share["n3"] > planc.quantity("48%"),
             share["n3"] < planc.quantity("52%"),
@@ -224,7 +262,8 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     )
 
 
-@planc.scenario(  # :134
+# > scenario "with least connections, a slow backend gets fewer requests" {
+@planc.scenario(
     PLAN,
     "with least connections, a slow backend gets fewer requests",
     clusters=[uneven],
@@ -237,11 +276,19 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
 async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(to_the_idle):  # :140
+
+    # > run to_the_idle
+    async with s.run(to_the_idle):
         pass
-    share = await s.python("balance:shares", planc.history())  # :141
-    await s.expect(share["n1"] < planc.quantity("20%"))  # :142
-    await s.expect(  # :143
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 < 20%
+    await s.expect(share["n1"] < planc.quantity("20%"))
+
+    # > expect share.n2 > 30% and share.n3 > 30%
+    await s.expect(
         planc.both(
             share["n2"] > planc.quantity("30%"),
             share["n3"] > planc.quantity("30%"),
@@ -249,7 +296,8 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     )
 
 
-@planc.scenario(  # :146
+# > scenario "with weighted least connections, double speed counts as muc...
+@planc.scenario(
     PLAN,
     "with weighted least connections, double speed counts as much as double weight",
     clusters=[strong_and_fast],
@@ -262,15 +310,26 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
 async def test_with_weighted_least_connections_double_speed_counts_as_much(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(to_the_strong):  # :152
+
+    # > run to_the_strong
+    async with s.run(to_the_strong):
         pass
-    share = await s.python("balance:shares", planc.history())  # :153
-    await s.expect(share["n1"] > planc.quantity("30%"))  # :154
-    await s.expect(share["n2"] < planc.quantity("25%"))  # :155
-    await s.expect(share["n3"] > planc.quantity("30%"))  # :156
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 30%
+    await s.expect(share["n1"] > planc.quantity("30%"))
+
+    # > expect share.n2 < 25%
+    await s.expect(share["n2"] < planc.quantity("25%"))
+
+    # > expect share.n3 > 30%
+    await s.expect(share["n3"] > planc.quantity("30%"))
 
 
-@planc.scenario(  # :159
+# > scenario "with the less busy of two random choices, a slow backend ge...
+@planc.scenario(
     PLAN,
     "with the less busy of two random choices, a slow backend gets fewer requests but not none",
     clusters=[two_choices],
@@ -283,13 +342,19 @@ async def test_with_weighted_least_connections_double_speed_counts_as_much(
 async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(to_the_idler_of_two):  # :165
+
+    # > run to_the_idler_of_two
+    async with s.run(to_the_idler_of_two):
         pass
-    share = await s.python("balance:shares", planc.history())  # :166
-    await s.expect(  # :167
-        planc.both(share["n1"] > 0, share["n1"] < planc.quantity("25%")),
-    )
-    await s.expect(  # :168
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 0 and share.n1 < 25%
+    await s.expect(planc.both(share["n1"] > 0, share["n1"] < planc.quantity("25%")))
+
+    # > expect share.n2 > 30% and share.n3 > 30%
+    await s.expect(
         planc.both(
             share["n2"] > planc.quantity("30%"),
             share["n3"] > planc.quantity("30%"),
@@ -297,7 +362,8 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     )
 
 
-@planc.scenario(  # :171
+# > scenario "with first available, the next backend is used only when th...
+@planc.scenario(
     PLAN,
     "with first available, the next backend is used only when the previous one is full",
     clusters=[filled_up],
@@ -309,20 +375,35 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
 async def test_with_first_available_the_next_backend_is_used_only_when_the(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(a_few):  # :176
+
+    # > run a_few
+    async with s.run(a_few):
         pass
-    few = await s.python("balance:shares", planc.history(), "a_few")  # :177
-    await s.expect(few["n1"] == planc.quantity("100%"))  # :178
-    async with s.run(some_more):  # :179
+
+    # > let few = python "balance:shares"(history, "a_few")
+    few = await s.python("balance:shares", planc.history(), "a_few")
+
+    # > expect few.n1 == 100%
+    await s.expect(few["n1"] == planc.quantity("100%"))
+
+    # > run some_more
+    async with s.run(some_more):
         pass
-    more = await s.python("balance:shares", planc.history(), "some_more")  # :180
-    await s.expect(  # :181
+
+    # > let more = python "balance:shares"(history, "some_more")
+    more = await s.python("balance:shares", planc.history(), "some_more")
+
+    # > expect more.n2 > 20% and more.n1 > more.n2
+    await s.expect(
         planc.both(more["n2"] > planc.quantity("20%"), more["n1"] > more["n2"]),
     )
-    await s.expect(more["n3"] < planc.quantity("5%"))  # :182
+
+    # > expect more.n3 < 5%
+    await s.expect(more["n3"] < planc.quantity("5%"))
 
 
-@planc.scenario(  # :185
+# > scenario "each of 100 concurrent requests gets exactly one response" {
+@planc.scenario(
     PLAN,
     "each of 100 concurrent requests gets exactly one response",
     clusters=[fair],
@@ -335,10 +416,16 @@ async def test_with_first_available_the_next_backend_is_used_only_when_the(
 async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(crowd):  # :191
+
+    # > run crowd
+    async with s.run(crowd):
         pass
-    share = await s.python("balance:shares", planc.history())  # :192
-    await s.expect(  # :193
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n1 > 32% and share.n2 > 32% and share.n3 > 32%
+    await s.expect(
         planc.both(
             planc.both(
                 share["n1"] > planc.quantity("32%"),
@@ -347,11 +434,21 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
             share["n3"] > planc.quantity("32%"),
         ),
     )
-    await s.expect(planc.error_rate() == 0.0)  # :194
-    taken1 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n1"))  # :196
-    taken2 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n2"))  # :197
-    taken3 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n3"))  # :198
-    await s.expect(  # :199
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > let taken1 = call nurse.orders() on n1
+    taken1 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n1"))
+
+    # > let taken2 = call nurse.orders() on n2
+    taken2 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n2"))
+
+    # > let taken3 = call nurse.orders() on n3
+    taken3 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n3"))
+
+    # > expect python "balance:each_once"(history, [taken1, taken2, taken3])
+    await s.expect(
         planc.python(
             "balance:each_once",
             planc.history(),

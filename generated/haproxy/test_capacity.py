@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "HAProxy sustains its throughput with bounded memory" {
+PLAN = planc.plan(
     "HAProxy sustains its throughput with bounded memory",
     source="plans/haproxy/capacity.plan",
     owner="edge team",
     tags=["haproxy", "balancing"],
     severity="medium",
     about="Measures the balancer's throughput with pools of several sizes, and its memory use.",
-    version=3,
+    version=4,
 )
 
 haproxy = planc.library("systems/haproxy.py")
 
-edge = planc.cluster(  # :10
+# > cluster edge {
+edge = planc.cluster(
     "edge",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
 )
 
-visitors = planc.workload(  # :15
+# > workload visitors on edge {
+visitors = planc.workload(
     "visitors",
     on=edge,
     client=haproxy.web,
@@ -32,7 +35,8 @@ visitors = planc.workload(  # :15
 )
 
 
-@planc.scenario(  # :22
+# > scenario "with {size} backends it serves 150 requests a second, 99 % ...
+@planc.scenario(
     PLAN,
     planc.text(
         "with ",
@@ -45,25 +49,40 @@ visitors = planc.workload(  # :15
     timeout=90.0,
     only_on=["local", "docker"],
 )
-@planc.for_values("size", [2, 8, 32])  # :22
+# ^
+@planc.for_values("size", [2, 8, 32])
 async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    await s.cluster(  # :29
+
+    # > cluster edge {
+    await s.cluster(
         "edge",
         planc.nodes(size, haproxy.backend),
         planc.nodes(1, haproxy.balancer, name="lb"),
-        set={"pool": size, "think": [planc.quantity("50ms")]},
+        set={
+            "pool": size,
+            "think": [planc.quantity("50ms")],
+        },
     )
-    async with s.run(visitors, seconds=5.0):  # :36
+
+    # > run visitors for 5s
+    async with s.run(visitors, seconds=5.0):
         pass
-    await s.expect(planc.throughput() > 150.0)  # :37
-    await s.expect(planc.latency("p99") < 1.0)  # :38
-    await s.expect(planc.error_rate() == 0.0)  # :39
+
+    # > expect throughput > 150/s
+    await s.expect(planc.throughput() > 150.0)
+
+    # > expect p99 latency < 1s
+    await s.expect(planc.latency("p99") < 1.0)
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
 
 
-@planc.scenario(  # :42
+# > scenario "its memory does not grow with the number of distinct pages" {
+@planc.scenario(
     PLAN,
     "its memory does not grow with the number of distinct pages",
     clusters=[edge],
@@ -76,13 +95,23 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
 async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visitors, seconds=2.0, rate=500.0):  # :49
+
+    # > run visitors for 2s at 500/s
+    async with s.run(visitors, seconds=2.0, rate=500.0):
         pass
-    s.mark("warm")  # :50
-    async with s.run(visitors, seconds=8.0, rate=500.0):  # :51
+
+    # > mark "warm"
+    s.mark("warm")
+
+    # > run visitors for 8s at 500/s
+    async with s.run(visitors, seconds=8.0, rate=500.0):
         pass
-    s.mark("end")  # :52
-    await s.expect(  # :53
+
+    # > mark "end"
+    s.mark("end")
+
+    # > expect memory growth of lb between "warm" and "end" < 4MiB
+    await s.expect(
         planc.memory_growth(
             planc.node(edge, "lb"),
             window=planc.between_marks("warm", "end"),

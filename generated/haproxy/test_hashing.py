@@ -4,47 +4,62 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "HAProxy routes equal keys to the same backend" {
+PLAN = planc.plan(
     "HAProxy routes equal keys to the same backend",
     source="plans/haproxy/hashing.plan",
     owner="edge team",
     tags=["haproxy", "balancing", "hashing"],
     severity="high",
     about="A hash of the source or the request selects the backend. When a backend dies, only its keys move.",
-    version=3,
+    version=4,
 )
 
 haproxy = planc.library("systems/haproxy.py")
 
-by_source = planc.cluster(  # :10
+# > cluster by_source {
+by_source = planc.cluster(
     "by_source",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
     set={"balance": "source"},
 )
 
-by_uri = planc.cluster(  # :16
+# > cluster by_uri {
+by_uri = planc.cluster(
     "by_uri",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "uri", "hash": "consistent"},
+    set={
+        "balance": "uri",
+        "hash": "consistent",
+    },
 )
 
-by_header = planc.cluster(  # :23
+# > cluster by_header {
+by_header = planc.cluster(
     "by_header",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "hdr(X-User)", "hash": "consistent"},
+    set={
+        "balance": "hdr(X-User)",
+        "hash": "consistent",
+    },
 )
 
-by_parameter = planc.cluster(  # :30
+# > cluster by_parameter {
+by_parameter = planc.cluster(
     "by_parameter",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"balance": "url_param user", "hash": "consistent"},
+    set={
+        "balance": "url_param user",
+        "hash": "consistent",
+    },
 )
 
-neighbours = planc.workload(  # :37
+# > workload neighbours on by_source {
+neighbours = planc.workload(
     "neighbours",
     on=by_source,
     client=haproxy.web,
@@ -53,7 +68,8 @@ neighbours = planc.workload(  # :37
     operations=300,
 )
 
-pages = planc.workload(  # :44
+# > workload pages on by_uri {
+pages = planc.workload(
     "pages",
     on=by_uri,
     client=haproxy.web,
@@ -63,7 +79,8 @@ pages = planc.workload(  # :44
     operations=800,
 )
 
-users = planc.workload(  # :52
+# > workload users on by_header {
+users = planc.workload(
     "users",
     on=by_header,
     client=haproxy.web,
@@ -73,7 +90,8 @@ users = planc.workload(  # :52
     operations=800,
 )
 
-searches = planc.workload(  # :60
+# > workload searches on by_parameter {
+searches = planc.workload(
     "searches",
     on=by_parameter,
     client=haproxy.web,
@@ -84,7 +102,8 @@ searches = planc.workload(  # :60
 )
 
 
-@planc.scenario(  # :68
+# > scenario "each source reaches one backend" {
+@planc.scenario(
     PLAN,
     "each source reaches one backend",
     clusters=[by_source],
@@ -95,13 +114,20 @@ searches = planc.workload(  # :60
     user_code=["balance:most_homes"],
 )
 async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
-    async with s.run(neighbours):  # :74
+
+    # > run neighbours
+    async with s.run(neighbours):
         pass
-    homes = await s.python("balance:most_homes", planc.history(), "process")  # :75
-    await s.expect(homes == 1)  # :76
+
+    # > let homes = python "balance:most_homes"(history, "process")
+    homes = await s.python("balance:most_homes", planc.history(), "process")
+
+    # > expect homes == 1
+    await s.expect(homes == 1)
 
 
-@planc.scenario(  # :79
+# > scenario "by path, only the keys of a dead backend move" {
+@planc.scenario(
     PLAN,
     "by path, only the keys of a dead backend move",
     clusters=[by_uri],
@@ -113,20 +139,38 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     user_code=["balance:most_homes", "balance:moved"],
 )
 async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -> None:
-    async with s.run(pages):  # :85
+
+    # > run pages
+    async with s.run(pages):
         pass
-    homes = await s.python("balance:most_homes", planc.history())  # :86
-    await s.expect(homes == 1)  # :87
-    await s.do(planc.crash(planc.node(by_uri, "n2")))  # :88
-    await s.eventually(  # :89
+
+    # > let homes = python "balance:most_homes"(history)
+    homes = await s.python("balance:most_homes", planc.history())
+
+    # > expect homes == 1
+    await s.expect(homes == 1)
+
+    # > crash n2
+    await s.do(planc.crash(planc.node(by_uri, "n2")))
+
+    # > eventually within 5s lb.status.n2.state == "DOWN"
+    await s.eventually(
         planc.status_of(planc.node(by_uri, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
-    async with s.run(pages):  # :90
+
+    # > run pages
+    async with s.run(pages):
         pass
-    moved = await s.python("balance:moved", planc.history(), "n2")  # :91
-    await s.expect(moved["of_the_others"] == 0.0)  # :92
-    await s.expect(  # :93
+
+    # > let moved = python "balance:moved"(history, "n2")
+    moved = await s.python("balance:moved", planc.history(), "n2")
+
+    # > expect moved.of_the_others == 0%
+    await s.expect(moved["of_the_others"] == 0.0)
+
+    # > expect moved.of_all > 15% and moved.of_all <= 50%
+    await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),
             moved["of_all"] <= planc.quantity("50%"),
@@ -134,7 +178,8 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     )
 
 
-@planc.scenario(  # :96
+# > scenario "by header, only the keys of a dead backend move" {
+@planc.scenario(
     PLAN,
     "by header, only the keys of a dead backend move",
     clusters=[by_header],
@@ -148,20 +193,38 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
 async def test_by_header_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(users):  # :102
+
+    # > run users
+    async with s.run(users):
         pass
-    homes = await s.python("balance:most_homes", planc.history())  # :103
-    await s.expect(homes == 1)  # :104
-    await s.do(planc.crash(planc.node(by_header, "n2")))  # :105
-    await s.eventually(  # :106
+
+    # > let homes = python "balance:most_homes"(history)
+    homes = await s.python("balance:most_homes", planc.history())
+
+    # > expect homes == 1
+    await s.expect(homes == 1)
+
+    # > crash n2
+    await s.do(planc.crash(planc.node(by_header, "n2")))
+
+    # > eventually within 5s lb.status.n2.state == "DOWN"
+    await s.eventually(
         planc.status_of(planc.node(by_header, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
-    async with s.run(users):  # :107
+
+    # > run users
+    async with s.run(users):
         pass
-    moved = await s.python("balance:moved", planc.history(), "n2")  # :108
-    await s.expect(moved["of_the_others"] == 0.0)  # :109
-    await s.expect(  # :110
+
+    # > let moved = python "balance:moved"(history, "n2")
+    moved = await s.python("balance:moved", planc.history(), "n2")
+
+    # > expect moved.of_the_others == 0%
+    await s.expect(moved["of_the_others"] == 0.0)
+
+    # > expect moved.of_all > 15% and moved.of_all <= 50%
+    await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),
             moved["of_all"] <= planc.quantity("50%"),
@@ -169,7 +232,8 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     )
 
 
-@planc.scenario(  # :113
+# > scenario "by parameter, only the keys of a dead backend move" {
+@planc.scenario(
     PLAN,
     "by parameter, only the keys of a dead backend move",
     clusters=[by_parameter],
@@ -183,20 +247,38 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
 async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(searches):  # :119
+
+    # > run searches
+    async with s.run(searches):
         pass
-    homes = await s.python("balance:most_homes", planc.history())  # :120
-    await s.expect(homes == 1)  # :121
-    await s.do(planc.crash(planc.node(by_parameter, "n2")))  # :122
-    await s.eventually(  # :123
+
+    # > let homes = python "balance:most_homes"(history)
+    homes = await s.python("balance:most_homes", planc.history())
+
+    # > expect homes == 1
+    await s.expect(homes == 1)
+
+    # > crash n2
+    await s.do(planc.crash(planc.node(by_parameter, "n2")))
+
+    # > eventually within 5s lb.status.n2.state == "DOWN"
+    await s.eventually(
         planc.status_of(planc.node(by_parameter, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
-    async with s.run(searches):  # :124
+
+    # > run searches
+    async with s.run(searches):
         pass
-    moved = await s.python("balance:moved", planc.history(), "n2")  # :125
-    await s.expect(moved["of_the_others"] == 0.0)  # :126
-    await s.expect(  # :127
+
+    # > let moved = python "balance:moved"(history, "n2")
+    moved = await s.python("balance:moved", planc.history(), "n2")
+
+    # > expect moved.of_the_others == 0%
+    await s.expect(moved["of_the_others"] == 0.0)
+
+    # > expect moved.of_all > 15% and moved.of_all <= 50%
+    await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),
             moved["of_all"] <= planc.quantity("50%"),

@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "HAProxy removes unhealthy backends and restores them when they ...
+PLAN = planc.plan(
     "HAProxy removes unhealthy backends and restores them when they recover",
     source="plans/haproxy/health.plan",
     owner="edge team",
     tags=["haproxy", "balancing", "failover"],
     severity="high",
     about="Runs Debian's HAProxy in front of three backends, all as real processes.",
-    version=3,
+    version=4,
 )
 
 haproxy = planc.library("systems/haproxy.py")
 
-fair = planc.cluster(  # :10
+# > cluster fair {
+fair = planc.cluster(
     "fair",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -29,14 +31,19 @@ fair = planc.cluster(  # :10
     },
 )
 
-gentle = planc.cluster(  # :16
+# > cluster gentle {
+gentle = planc.cluster(
     "gentle",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
-    set={"weights": [100, 100, 100], "server": "slowstart 4s"},
+    set={
+        "weights": [100, 100, 100],
+        "server": "slowstart 4s",
+    },
 )
 
-patient = planc.cluster(  # :24
+# > cluster patient {
+patient = planc.cluster(
     "patient",
     planc.nodes(3, haproxy.backend),
     planc.nodes(1, haproxy.balancer, name="lb"),
@@ -50,7 +57,8 @@ patient = planc.cluster(  # :24
     },
 )
 
-visitors = planc.workload(  # :31
+# > workload visitors on fair {
+visitors = planc.workload(
     "visitors",
     on=fair,
     client=haproxy.web,
@@ -59,7 +67,8 @@ visitors = planc.workload(  # :31
     mix={"ask": 1.0},
 )
 
-early_guests = planc.workload(  # :38
+# > workload early_guests on gentle {
+early_guests = planc.workload(
     "early_guests",
     on=gentle,
     client=haproxy.web,
@@ -68,7 +77,8 @@ early_guests = planc.workload(  # :38
     mix={"ask": 1.0},
 )
 
-late_guests = planc.workload(  # :45
+# > workload late_guests on gentle {
+late_guests = planc.workload(
     "late_guests",
     on=gentle,
     client=haproxy.web,
@@ -77,7 +87,8 @@ late_guests = planc.workload(  # :45
     mix={"ask": 1.0},
 )
 
-lodgers = planc.workload(  # :52
+# > workload lodgers on patient {
+lodgers = planc.workload(
     "lodgers",
     on=patient,
     client=haproxy.web,
@@ -87,7 +98,8 @@ lodgers = planc.workload(  # :52
 )
 
 
-@planc.scenario(  # :59
+# > scenario "a backend that fails its health check gets no request" {
+@planc.scenario(
     PLAN,
     "a backend that fails its health check gets no request",
     clusters=[fair],
@@ -100,16 +112,28 @@ lodgers = planc.workload(  # :52
 async def test_a_backend_that_fails_its_health_check_gets_no_request(
     s: planc.Scenario,
 ) -> None:
-    await s.call(haproxy.nurse, "falls_ill", on=planc.node(fair, "n2"))  # :66
-    await s.eventually(  # :67
+
+    # > call nurse.falls_ill() on n2
+    await s.call(haproxy.nurse, "falls_ill", on=planc.node(fair, "n2"))
+
+    # > eventually within 1s lb.status.n2.state == "DOWN"
+    await s.eventually(
         planc.status_of(planc.node(fair, "lb"))["n2"]["state"] == "DOWN",
         within=1.0,
     )
-    async with s.run(visitors, seconds=3.0):  # :68
+
+    # > run visitors for 3s
+    async with s.run(visitors, seconds=3.0):
         pass
-    share = await s.python("balance:shares", planc.history())  # :69
-    await s.expect(share["n2"] == 0.0)  # :70
-    await s.expect(  # :71
+
+    # > let share = python "balance:shares"(history)
+    share = await s.python("balance:shares", planc.history())
+
+    # > expect share.n2 == 0%
+    await s.expect(share["n2"] == 0.0)
+
+    # > expect share.n1 > 45% and share.n3 > 45%
+    await s.expect(
         planc.both(
             share["n1"] > planc.quantity("45%"),
             share["n3"] > planc.quantity("45%"),
@@ -117,7 +141,8 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     )
 
 
-@planc.scenario(  # :74
+# > scenario "a recovered backend returns with a slow start" {
+@planc.scenario(
     PLAN,
     "a recovered backend returns with a slow start",
     clusters=[gentle],
@@ -128,33 +153,54 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     user_code=["balance:shares"],
 )
 async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) -> None:
-    await s.call(haproxy.nurse, "falls_ill", on=planc.node(gentle, "n2"))  # :80
-    await s.wait_until(  # :81
+
+    # > call nurse.falls_ill() on n2
+    await s.call(haproxy.nurse, "falls_ill", on=planc.node(gentle, "n2"))
+
+    # > wait until lb.status.n2.state == "DOWN" within 5s
+    await s.wait_until(
         planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
-    await s.call(haproxy.nurse, "gets_well", on=planc.node(gentle, "n2"))  # :82
-    await s.wait_until(  # :83
+
+    # > call nurse.gets_well() on n2
+    await s.call(haproxy.nurse, "gets_well", on=planc.node(gentle, "n2"))
+
+    # > wait until lb.status.n2.state == "UP" within 5s
+    await s.wait_until(
         planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "UP",
         within=5.0,
     )
-    async with s.run(early_guests, seconds=1.0):  # :84
+
+    # > run early_guests for 1s
+    async with s.run(early_guests, seconds=1.0):
         pass
-    await s.eventually(  # :85
+
+    # > eventually within 10s lb.status.n2.weight == 100
+    await s.eventually(
         planc.status_of(planc.node(gentle, "lb"))["n2"]["weight"] == 100,
         within=10.0,
     )
-    async with s.run(late_guests, seconds=2.0):  # :86
+
+    # > run late_guests for 2s
+    async with s.run(late_guests, seconds=2.0):
         pass
-    early = await s.python("balance:shares", planc.history(), "early_guests")  # :87
-    late = await s.python("balance:shares", planc.history(), "late_guests")  # :88
-    await s.expect(  # :89
-        planc.both(early["n2"] > 0.0, early["n2"] < planc.quantity("25%")),
-    )
-    await s.expect(late["n2"] > planc.quantity("30%"))  # :90
+
+    # > let early = python "balance:shares"(history, "early_guests")
+    early = await s.python("balance:shares", planc.history(), "early_guests")
+
+    # > let late = python "balance:shares"(history, "late_guests")
+    late = await s.python("balance:shares", planc.history(), "late_guests")
+
+    # > expect early.n2 > 0% and early.n2 < 25%
+    await s.expect(planc.both(early["n2"] > 0.0, early["n2"] < planc.quantity("25%")))
+
+    # > expect late.n2 > 30%
+    await s.expect(late["n2"] > planc.quantity("30%"))
 
 
-@planc.scenario(  # :93
+# > scenario "a backend is killed under load, and its requests are retrie...
+@planc.scenario(
     PLAN,
     "a backend is killed under load, and its requests are retried on others",
     clusters=[patient],
@@ -167,23 +213,33 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
 async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(lodgers, seconds=8.0) as run:  # :99
-        run.at(2.0, planc.crash(planc.node(patient, "n1"), seconds=3.0))  # :100
-        run.at(  # :101
+
+    # > run lodgers for 8s {
+    async with s.run(lodgers, seconds=8.0) as run:
+        # > at 2s crash n1 for 3s
+        run.at(2.0, planc.crash(planc.node(patient, "n1"), seconds=3.0))
+
+        # > at 2s eventually within 3s lb.status.n1.state == "DOWN"
+        run.at(
             2.0,
             planc.do_eventually(
                 planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "DOWN",
                 within=3.0,
             ),
         )
-    await s.eventually(  # :103
+
+    # > eventually within 5s lb.status.n1.state == "UP"
+    await s.eventually(
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
     )
-    await s.expect(planc.error_rate() == 0.0)  # :104
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
 
 
-@planc.scenario(  # :107
+# > scenario "a backend hangs with requests in flight, and they are retri...
+@planc.scenario(
     PLAN,
     "a backend hangs with requests in flight, and they are retried on others",
     clusters=[patient],
@@ -196,10 +252,17 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
 async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(lodgers, seconds=7.0) as run:  # :113
-        run.at(1.0, planc.pause(planc.node(patient, "n1"), seconds=4.0))  # :114
-    await s.eventually(  # :116
+
+    # > run lodgers for 7s {
+    async with s.run(lodgers, seconds=7.0) as run:
+        # > at 1s pause n1 for 4s
+        run.at(1.0, planc.pause(planc.node(patient, "n1"), seconds=4.0))
+
+    # > eventually within 5s lb.status.n1.state == "UP"
+    await s.eventually(
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
     )
-    await s.expect(planc.error_rate() == 0.0)  # :117
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Twenty Kademlia nodes find stored values" {
+PLAN = planc.plan(
     "Twenty Kademlia nodes find stored values",
     source="plans/kademlia/kademlia.plan",
     owner="p2p team",
     tags=["p2p"],
     severity="medium",
     about="Runs the unmodified Kademlia library from PyPI over UDP, on the simulator and on real processes.",
-    version=3,
+    version=4,
 )
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(  # :10
+# > cluster network {
+network = planc.cluster(
     "network",
     planc.nodes(20, dht.dht),
     links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
 )
 
-authors = planc.workload(  # :16
+# > workload authors on network {
+authors = planc.workload(
     "authors",
     on=network,
     client=dht.directory,
@@ -33,7 +36,8 @@ authors = planc.workload(  # :16
 )
 
 
-@planc.scenario(  # :24
+# > scenario "every node has peers and finds a value that another node st...
+@planc.scenario(
     PLAN,
     "every node has peers and finds a value that another node stored",
     clusters=[network],
@@ -44,23 +48,33 @@ authors = planc.workload(  # :16
 async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     s: planc.Scenario,
 ) -> None:
-    await s.eventually(  # :29
+
+    # > eventually within 20s min(nodes(network).status.known) >= 8
+    await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
-    await s.call(  # :30
+
+    # > call directory.write("colour", "green") on n1
+    await s.call(
         dht.directory,
         "write",
         "colour",
         "green",
         on=planc.node(network, "n1"),
     )
-    for n in await s.each(planc.nodes_of(network)):  # :31
-        found = await s.call(dht.directory, "read", "colour", on=n)  # :32
-        await s.expect(found == "green")  # :33
+
+    # > for n in nodes(network) {
+    for n in await s.each(planc.nodes_of(network)):
+        # > let found = call directory.read("colour") on n
+        found = await s.call(dht.directory, "read", "colour", on=n)
+
+        # > expect found == "green"
+        await s.expect(found == "green")
 
 
-@planc.scenario(  # :37
+# > scenario "stored values are found when 30% of the nodes are dead" {
+@planc.scenario(
     PLAN,
     "stored values are found when 30% of the nodes are dead",
     clusters=[network],
@@ -72,12 +86,22 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
 async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :42
+
+    # > wait until min(nodes(network).status.known) >= 8 within 20s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
-    async with s.run(authors):  # :43
+
+    # > run authors
+    async with s.run(authors):
         pass
-    await s.expect(planc.error_rate() == 0.0)  # :44
-    await s.do(planc.crash(planc.any_of(6, network)))  # :45
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :46
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > crash any 6 of network
+    await s.do(planc.crash(planc.any_of(6, network)))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,26 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Twenty Kademlia nodes on an unreliable network" {
+PLAN = planc.plan(
     "Twenty Kademlia nodes on an unreliable network",
     source="plans/kademlia/network.plan",
     owner="p2p team",
     tags=["p2p"],
     severity="medium",
     about="Runs the Kademlia library from PyPI over UDP, under packet loss, latency and a temporary partition.",
-    version=3,
+    version=4,
 )
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(  # :10
+# > cluster network {
+network = planc.cluster(
     "network",
     planc.nodes(10, dht.dht, zone="east"),
     planc.nodes(10, dht.dht, zone="west"),
     links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
 )
 
-authors = planc.workload(  # :17
+# > workload authors on network {
+authors = planc.workload(
     "authors",
     on=network,
     client=dht.directory,
@@ -34,7 +37,8 @@ authors = planc.workload(  # :17
 )
 
 
-@planc.scenario(  # :25
+# > scenario "stored values are found although one packet in ten is lost" {
+@planc.scenario(
     PLAN,
     "stored values are found although one packet in ten is lost",
     clusters=[network],
@@ -46,27 +50,41 @@ authors = planc.workload(  # :17
 async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :30
+
+    # > wait until min(nodes(network).status.known) >= 8 within 20s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
-    await s.do(planc.drop(planc.links_of(network), planc.quantity("10%")))  # :31
-    async with s.run(authors):  # :32
+
+    # > drop 10% on links of network
+    await s.do(planc.drop(planc.links_of(network), planc.quantity("10%")))
+
+    # > run authors
+    async with s.run(authors):
         pass
-    await s.expect(planc.error_rate() < planc.quantity("10%"))  # :33
-    for number in await s.each(  # :35
+
+    # > expect error rate < 10%
+    await s.expect(planc.error_rate() < planc.quantity("10%"))
+
+    # > for number in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, ...
+    for number in await s.each(
         [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
     ):
-        await s.expect(  # :36
+        # > expect call directory.read("authors-{number}") has value != none
+        await s.expect(
             planc.answers(
                 planc.do_call(dht.directory, "read", planc.text("authors-", number)),
                 planc.var("value") != None,
             ),
         )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :38
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :41
+# > scenario "every node finds stored values although every packet takes ...
+@planc.scenario(
     PLAN,
     "every node finds stored values although every packet takes 50 ms",
     clusters=[network],
@@ -78,24 +96,36 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
 async def test_every_node_finds_stored_values_although_every_packet_takes(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :46
+
+    # > wait until min(nodes(network).status.known) >= 8 within 20s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
-    await s.call(  # :47
+
+    # > call directory.write("colour", "green") on n1
+    await s.call(
         dht.directory,
         "write",
         "colour",
         "green",
         on=planc.node(network, "n1"),
     )
-    await s.do(planc.slow(planc.links_of(network), planc.quantity("40ms")))  # :48
-    for n in await s.each(planc.nodes_of(network)):  # :49
-        found = await s.call(dht.directory, "read", "colour", on=n)  # :50
-        await s.expect(found == "green")  # :51
+
+    # > slow links of network by 40ms
+    await s.do(planc.slow(planc.links_of(network), planc.quantity("40ms")))
+
+    # > for n in nodes(network) {
+    for n in await s.each(planc.nodes_of(network)):
+        # > let found = call directory.read("colour") on n
+        found = await s.call(dht.directory, "read", "colour", on=n)
+
+        # > expect found == "green"
+        await s.expect(found == "green")
 
 
-@planc.scenario(  # :55
+# > scenario "a partitioned network merges after the heal" {
+@planc.scenario(
     PLAN,
     "a partitioned network merges after the heal",
     clusters=[network],
@@ -105,52 +135,78 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     needs=["partition"],
 )
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:
-    await s.wait_until(  # :60
+
+    # > wait until min(nodes(network).status.known) >= 8 within 20s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
-    async with s.run(authors):  # :61
+
+    # > run authors
+    async with s.run(authors):
         pass
-    await s.do(  # :62
+
+    # > partition zone east of network | zone west of network
+    await s.do(
         planc.partition(planc.zone("east", network), planc.zone("west", network)),
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :63
-    await s.call(  # :64
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > call directory.write("morning", "east") on n1
+    await s.call(
         dht.directory,
         "write",
         "morning",
         "east",
         on=planc.node(network, "n1"),
     )
-    await s.call(  # :65
+
+    # > call directory.write("evening", "west") on n11
+    await s.call(
         dht.directory,
         "write",
         "evening",
         "west",
         on=planc.node(network, "n11"),
     )
-    hidden = await s.call(  # :66
+
+    # > let hidden = call directory.read("morning") on n11
+    hidden = await s.call(
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n11"),
     )
-    await s.expect(hidden == None)  # :67
-    await s.do(planc.heal())  # :69
-    await s.eventually(  # :70
+
+    # > expect hidden == none
+    await s.expect(hidden == None)
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 40s min(nodes(network).status.far) >= 4
+    await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(network))["far"]) >= 4,
         within=40.0,
     )
-    morning = await s.call(  # :71
+
+    # > let morning = call directory.read("morning") on n20
+    morning = await s.call(
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n20"),
     )
-    evening = await s.call(  # :72
+
+    # > let evening = call directory.read("evening") on n10
+    evening = await s.call(
         dht.directory,
         "read",
         "evening",
         on=planc.node(network, "n10"),
     )
-    await s.expect(planc.both(morning == "east", evening == "west"))  # :73
+
+    # > expect morning == "east" and evening == "west"
+    await s.expect(planc.both(morning == "east", evening == "west"))

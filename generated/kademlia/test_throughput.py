@@ -4,37 +4,44 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Kademlia serves concurrent clients at any network size" {
+PLAN = planc.plan(
     "Kademlia serves concurrent clients at any network size",
     source="plans/kademlia/throughput.plan",
     owner="p2p team",
     tags=["p2p", "exclusive"],
     severity="medium",
     about="Runs the Kademlia library from PyPI. Twenty clients query one node concurrently.",
-    version=3,
+    version=4,
 )
 
 dht = planc.library("systems/dht.py")
 
-network = planc.cluster(  # :10
+# > cluster network {
+network = planc.cluster(
     "network",
     planc.nodes(10, dht.dht),
     links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
 )
 
-crowd = planc.workload(  # :15
+# > workload crowd on network {
+crowd = planc.workload(
     "crowd",
     on=network,
     client=dht.directory,
     clients=20,
-    mix={"read": 0.8, "write": 0.2},
+    mix={
+        "read": 0.8,
+        "write": 0.2,
+    },
     keys=planc.keys(50, "uniform"),
     operations=300,
     nodes=planc.node(network, "n1"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "among {size} peers, one serves twenty concurrent clients at...
+@planc.scenario(
     PLAN,
     planc.text(
         "among ",
@@ -49,22 +56,35 @@ crowd = planc.workload(  # :15
         "docker": "its bounds are for a machine of its own",
     },
 )
-@planc.for_values("size", [5, 10, 20])  # :24
+# ^
+@planc.for_values("size", [5, 10, 20])
 async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
     s: planc.Scenario,
     size: planc.Expr,
 ) -> None:
-    network = await s.cluster(  # :30
+
+    # > cluster network {
+    network = await s.cluster(
         "network",
         planc.nodes(size, dht.dht),
         links=planc.links(planc.quantity("10ms"), jitter=planc.quantity("5ms")),
     )
-    await s.wait_until(  # :35
+
+    # > wait until min(nodes(network).status.known) >= 4 within 20s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 4,
         within=20.0,
     )
-    async with s.run(crowd):  # :36
+
+    # > run crowd
+    async with s.run(crowd):
         pass
-    await s.expect(planc.throughput() > 100.0)  # :37
-    await s.expect(planc.latency("p95") < planc.quantity("500ms"))  # :38
-    await s.expect(planc.error_rate() == 0.0)  # :39
+
+    # > expect throughput > 100/s
+    await s.expect(planc.throughput() > 100.0)
+
+    # > expect p95 latency < 500ms
+    await s.expect(planc.latency("p95") < planc.quantity("500ms"))
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)

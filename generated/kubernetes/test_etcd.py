@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Three etcd members on Kubernetes" {
+PLAN = planc.plan(
     "Three etcd members on Kubernetes",
     source="plans/kubernetes/etcd.plan",
     owner="storage team",
     tags=["consensus", "etcd", "kubernetes"],
     severity="critical",
     about="Each scenario deploys the Helm chart again. With --adopt, all of them share a running release.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
     pods=planc.pods("statefulset", "store"),
@@ -29,28 +31,38 @@ store = planc.cluster(  # :10
     ),
 )
 
-registers = planc.workload(  # :17
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=etcd.kv,
     clients=6,
     think=planc.quantity("100ms"),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-local_reads = planc.workload(  # :26
+# > workload local_reads on store {
+local_reads = planc.workload(
     "local_reads",
     on=store,
     client=etcd.serializable_kv,
     clients=6,
     think=planc.quantity("70ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(4, "uniform"),
 )
 
 
-@planc.scenario(  # :34
+# > scenario "the leader is killed" {
+@planc.scenario(
     PLAN,
     "the leader is killed",
     clusters=[store],
@@ -60,18 +72,30 @@ local_reads = planc.workload(  # :26
     needs=["crash"],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)  # :39
-    async with s.run(registers, seconds=8.0) as run:  # :40
-        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))  # :41
-    await s.eventually(  # :44
+
+    # > wait until count(leaders(store)) >= 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+
+    # > run registers for 8s {
+    async with s.run(registers, seconds=8.0) as run:
+        # > at 2s crash leader(store) for 3s
+        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))
+
+    # > eventually within 30s count(leaders(store)) == 1 and ready(store)
+    await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
         within=30.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :45
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :46
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :49
+# > scenario "the leader is cut off" {
+@planc.scenario(
     PLAN,
     "the leader is cut off",
     clusters=[store],
@@ -81,25 +105,35 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     needs=["partition"],
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)  # :54
-    term = s.let(  # :55
-        "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
-    )
-    async with s.run(registers, seconds=10.0) as run:  # :56
-        run.at(  # :57
-            2.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=5.0),
-        )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)  # :60
-    await s.expect(  # :61
+
+    # > wait until count(leaders(store)) >= 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+
+    # > let term = max(nodes(store).status.raftTerm)
+    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+
+    # > run registers for 10s {
+    async with s.run(registers, seconds=10.0) as run:
+        # > at 2s partition leader(store) | others for 5s
+        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
+
+    # > eventually within 30s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+
+    # > expect max(nodes(store).status.raftTerm) > term
+    await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :62
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :63
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :66
+# > scenario "the leader's links are slow" {
+@planc.scenario(
     PLAN,
     "the leader's links are slow",
     clusters=[store],
@@ -109,9 +143,14 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     needs=["slow"],
 )
 async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)  # :71
-    async with s.run(registers, seconds=8.0) as run:  # :72
-        run.at(  # :73
+
+    # > wait until count(leaders(store)) >= 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+
+    # > run registers for 8s {
+    async with s.run(registers, seconds=8.0) as run:
+        # > at 2s slow links between leader(store) and others by 100ms for 4s
+        run.at(
             2.0,
             planc.slow(
                 planc.links_between(planc.leader(store), planc.others()),
@@ -119,11 +158,16 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
                 seconds=4.0,
             ),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :76
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :77
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :80
+# > scenario "all pods are rolled out" {
+@planc.scenario(
     PLAN,
     "all pods are rolled out",
     clusters=[store],
@@ -133,15 +177,27 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
     needs=["rollout"],
 )
 async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)  # :85
-    async with s.run(registers, seconds=60.0) as run:  # :86
-        run.at(2.0, planc.rollout(store))  # :87
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)  # :90
-    await s.expect(planc.history().is_("linearizable"))  # :91
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :92
+
+    # > wait until count(leaders(store)) >= 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+
+    # > run registers for 60s {
+    async with s.run(registers, seconds=60.0) as run:
+        # > at 2s roll out store
+        run.at(2.0, planc.rollout(store))
+
+    # > eventually within 30s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :95
+# > scenario "a pod is deleted, and another is evicted" {
+@planc.scenario(
     PLAN,
     "a pod is deleted, and another is evicted",
     clusters=[store],
@@ -151,19 +207,33 @@ async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
     needs=["delete_pod", "evict"],
 )
 async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)  # :100
-    async with s.run(registers, seconds=40.0) as run:  # :101
-        run.at(2.0, planc.inject("delete_pod", planc.node(store, "n1")))  # :102
-        run.at(20.0, planc.inject("evict", planc.node(store, "n2")))  # :103
-    await s.eventually(  # :106
+
+    # > wait until count(leaders(store)) >= 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+
+    # > run registers for 40s {
+    async with s.run(registers, seconds=40.0) as run:
+        # > at 2s delete pod of n1
+        run.at(2.0, planc.inject("delete_pod", planc.node(store, "n1")))
+
+        # > at 20s evict n2
+        run.at(20.0, planc.inject("evict", planc.node(store, "n2")))
+
+    # > eventually within 30s count(leaders(store)) == 1 and ready(store)
+    await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
         within=30.0,
     )
-    await s.expect(planc.history().is_("linearizable"))  # :107
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :108
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :111
+# > scenario "a partitioned member serves stale reads, and the checker de...
+@planc.scenario(
     PLAN,
     "a partitioned member serves stale reads, and the checker detects them",
     clusters=[store],
@@ -174,9 +244,14 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
 async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=30.0)  # :115
-    async with s.run(local_reads, seconds=9.0) as run:  # :116
-        run.at(  # :117
+
+    # > wait until count(leaders(store)) == 1 within 30s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=30.0)
+
+    # > run local_reads for 9s {
+    async with s.run(local_reads, seconds=9.0) as run:
+        # > at 2s partition any 1 of followers(store) | others for 4s
+        run.at(
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -184,6 +259,12 @@ async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)  # :120
-    await s.expect(planc.history().is_not("linearizable"))  # :121
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :122
+
+    # > eventually within 30s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Virtual machines execute their commands and are supervised" {
+PLAN = planc.plan(
     "Virtual machines execute their commands and are supervised",
     source="plans/machines/hosts.plan",
     owner="compute team",
     tags=["vm"],
     severity="high",
     about="Runs QEMU in software emulation, driven through QMP by a host agent. The guest counts its boots and its uptime.",
-    version=3,
+    version=4,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")
 
-host = planc.cluster("host", planc.nodes(1, hypervisor.hypervisor, name="host"))  # :10
+# > cluster host {
+host = planc.cluster(
+    "host",
+    planc.nodes(1, hypervisor.hypervisor, name="host"),
+)
 
-life = planc.machine(  # :14
+# > machine life on host {
+life = planc.machine(
     "life",
     on=host,
     client=hypervisor.control,
@@ -32,17 +38,24 @@ life = planc.machine(  # :14
     ],
 )
 
-tinkerers = planc.workload(  # :24
+# > workload tinkerers on host {
+tinkerers = planc.workload(
     "tinkerers",
     on=host,
     client=hypervisor.control,
     clients=6,
-    mix={"start": 0.25, "pause": 0.25, "resume": 0.25, "stop": 0.25},
+    mix={
+        "start": 0.25,
+        "pause": 0.25,
+        "resume": 0.25,
+        "stop": 0.25,
+    },
     keys=planc.keys(1, "uniform", name="box"),
     operations=200,
 )
 
-launches = planc.workload(  # :32
+# > workload launches on host {
+launches = planc.workload(
     "launches",
     on=host,
     client=hypervisor.control,
@@ -53,7 +66,8 @@ launches = planc.workload(  # :32
 )
 
 
-@planc.scenario(  # :40
+# > scenario "created, running, paused, running, stopped" {
+@planc.scenario(
     PLAN,
     "created, running, paused, running, stopped",
     clusters=[host],
@@ -63,32 +77,57 @@ launches = planc.workload(  # :32
     only_on=["local"],
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
-    await s.call(hypervisor.control, "create", "box", 16)  # :46
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "created")  # :47
-    await s.call(hypervisor.control, "start", "box")  # :48
-    await s.call(hypervisor.control, "pause", "box")  # :49
-    paused = await s.call(hypervisor.control, "look", "box")  # :50
-    await s.wait(planc.quantity("300ms"))  # :51
-    later = await s.call(hypervisor.control, "look", "box")  # :52
-    await s.expect(  # :53
+
+    # > call control.create("box", 16)
+    await s.call(hypervisor.control, "create", "box", 16)
+
+    # > expect host.status.box == "created"
+    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "created")
+
+    # > call control.start("box")
+    await s.call(hypervisor.control, "start", "box")
+
+    # > call control.pause("box")
+    await s.call(hypervisor.control, "pause", "box")
+
+    # > let paused = call control.look("box")
+    paused = await s.call(hypervisor.control, "look", "box")
+
+    # > wait 300ms
+    await s.wait(planc.quantity("300ms"))
+
+    # > let later = call control.look("box")
+    later = await s.call(hypervisor.control, "look", "box")
+
+    # > expect paused.qemu == "paused" and later.counted == paused.counted
+    await s.expect(
         planc.both(paused["qemu"] == "paused", later["counted"] == paused["counted"]),
     )
-    await s.call(hypervisor.control, "resume", "box")  # :54
-    await s.eventually(  # :55
+
+    # > call control.resume("box")
+    await s.call(hypervisor.control, "resume", "box")
+
+    # > eventually within 2s call control.look("box") has value.counted > lat...
+    await s.eventually(
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
             planc.var("value")["counted"] > later["counted"],
         ),
         within=2.0,
     )
-    await s.call(hypervisor.control, "stop", "box")  # :56
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "stopped")  # :57
-    await s.expect(  # :58
-        planc.fails(planc.do_call(hypervisor.control, "resume", "box")),
-    )
+
+    # > call control.stop("box")
+    await s.call(hypervisor.control, "stop", "box")
+
+    # > expect host.status.box == "stopped"
+    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "stopped")
+
+    # > expect call control.resume("box") fails
+    await s.expect(planc.fails(planc.do_call(hypervisor.control, "resume", "box")))
 
 
-@planc.scenario(  # :61
+# > scenario "no illegal state transition is accepted" {
+@planc.scenario(
     PLAN,
     "no illegal state transition is accepted",
     clusters=[host],
@@ -98,12 +137,19 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     only_on=["local"],
 )
 async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> None:
-    await s.call(hypervisor.control, "create", "host", 16)  # :67
-    await s.explore(life, steps=60)  # :68
-    await s.expect(planc.every_illegal_transition_is_refused())  # :69
+
+    # > call control.create("host", 16)
+    await s.call(hypervisor.control, "create", "host", 16)
+
+    # > explore life for 60 steps
+    await s.explore(life, steps=60)
+
+    # > expect every illegal transition is refused
+    await s.expect(planc.every_illegal_transition_is_refused())
 
 
-@planc.scenario(  # :72
+# > scenario "concurrent transitions end in a legal state" {
+@planc.scenario(
     PLAN,
     "concurrent transitions end in a legal state",
     clusters=[host],
@@ -113,15 +159,20 @@ async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> Non
     only_on=["local"],
 )
 async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) -> None:
-    await s.call(hypervisor.control, "create", "box-0", 16)  # :78
-    async with s.run(tinkerers):  # :79
+
+    # > call control.create("box-0", 16)
+    await s.call(hypervisor.control, "create", "box-0", 16)
+
+    # > run tinkerers
+    async with s.run(tinkerers):
         pass
-    await s.expect(  # :80
-        planc.history().is_("linearizable", model="lifecycle:lifecycle"),
-    )
+
+    # > expect history is linearizable as python "lifecycle:lifecycle"
+    await s.expect(planc.history().is_("linearizable", model="lifecycle:lifecycle"))
 
 
-@planc.scenario(  # :83
+# > scenario "a machine that crashes is restarted" {
+@planc.scenario(
     PLAN,
     "a machine that crashes is restarted",
     clusters=[host],
@@ -131,11 +182,21 @@ async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) ->
     only_on=["local"],
 )
 async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
-    await s.call(hypervisor.control, "create", "box", 16)  # :89
-    await s.call(hypervisor.control, "start", "box")  # :90
-    box = await s.call(hypervisor.control, "look", "box")  # :91
-    await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))  # :92
-    await s.eventually(  # :93
+
+    # > call control.create("box", 16)
+    await s.call(hypervisor.control, "create", "box", 16)
+
+    # > call control.start("box")
+    await s.call(hypervisor.control, "start", "box")
+
+    # > let box = call control.look("box")
+    box = await s.call(hypervisor.control, "look", "box")
+
+    # > exec "kill -9 {box.pid}" on host
+    await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))
+
+    # > eventually within 5s call control.look("box") has value.crashes == 1 ...
+    await s.eventually(
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
             planc.both(
@@ -145,10 +206,13 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
         ),
         within=5.0,
     )
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "running")  # :94
+
+    # > expect host.status.box == "running"
+    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "running")
 
 
-@planc.scenario(  # :97
+# > scenario "a machine is refused when the host lacks memory" {
+@planc.scenario(
     PLAN,
     "a machine is refused when the host lacks memory",
     clusters=[host],
@@ -160,25 +224,36 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
 async def test_a_machine_is_refused_when_the_host_lacks_memory(
     s: planc.Scenario,
 ) -> None:
-    await s.call(hypervisor.control, "create", "large", 250)  # :103
-    refused = await s.http(  # :104
+
+    # > call control.create("large", 250)
+    await s.call(hypervisor.control, "create", "large", 250)
+
+    # > let refused = http PUT "{url(host, http)}/machines/larger?memory=16"
+    refused = await s.http(
         "PUT",
         planc.text(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/larger?memory=16",
         ),
     )
-    await s.expect(  # :105
+
+    # > expect refused.status == 409 and refused.json.error contains "no memo...
+    await s.expect(
         planc.both(
             refused["status"] == 409,
             planc.contains(refused["json"]["error"], "no memory left"),
         ),
     )
-    await s.call(hypervisor.control, "remove", "large")  # :106
-    await s.call(hypervisor.control, "create", "larger", 16)  # :107
+
+    # > call control.remove("large")
+    await s.call(hypervisor.control, "remove", "large")
+
+    # > call control.create("larger", 16)
+    await s.call(hypervisor.control, "create", "larger", 16)
 
 
-@planc.scenario(  # :110
+# > scenario "a machine is refused when the host lacks disk space, and le...
+@planc.scenario(
     PLAN,
     "a machine is refused when the host lacks disk space, and leaves nothing behind",
     clusters=[host],
@@ -191,27 +266,42 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
 async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     s: planc.Scenario,
 ) -> None:
-    await s.call(hypervisor.control, "create", "first", 16)  # :116
-    await s.do(planc.fill_disk(planc.node(host, "host")))  # :117
-    refused = await s.http(  # :118
+
+    # > call control.create("first", 16)
+    await s.call(hypervisor.control, "create", "first", 16)
+
+    # > fill disk of host
+    await s.do(planc.fill_disk(planc.node(host, "host")))
+
+    # > let refused = http PUT "{url(host, http)}/machines/second?memory=16"
+    refused = await s.http(
         "PUT",
         planc.text(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/second?memory=16",
         ),
     )
-    await s.expect(  # :119
+
+    # > expect refused.status == 409 and refused.json.error contains "no disk...
+    await s.expect(
         planc.both(
             refused["status"] == 409,
             planc.contains(refused["json"]["error"], "no disk left"),
         ),
     )
-    await s.do(planc.heal())  # :120
-    await s.call(hypervisor.control, "create", "second", 16)  # :121
-    await s.call(hypervisor.control, "start", "first")  # :122
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > call control.create("second", 16)
+    await s.call(hypervisor.control, "create", "second", 16)
+
+    # > call control.start("first")
+    await s.call(hypervisor.control, "start", "first")
 
 
-@planc.scenario(  # :125
+# > scenario "machines start quickly at a load of {load}" for load in [1/...
+@planc.scenario(
     PLAN,
     planc.text(
         "machines start quickly at a load of ",
@@ -225,22 +315,33 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     only_on=["local"],
     units={"load": "/s"},
 )
-@planc.for_values("load", [1.0, 4.0, 16.0])  # :125
+# ^
+@planc.for_values("load", [1.0, 4.0, 16.0])
 async def test_machines_start_quickly_at_a_load_of(
     s: planc.Scenario,
     load: planc.Expr,
 ) -> None:
-    for name in await s.each(  # :132
+
+    # > for name in ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "b...
+    for name in await s.each(
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
     ):
-        await s.call(hypervisor.control, "create", name, 16)  # :133
-    async with s.run(launches, rate=load):  # :135
+        # > call control.create(name, 16)
+        await s.call(hypervisor.control, "create", name, 16)
+
+    # > run launches at load
+    async with s.run(launches, rate=load):
         pass
-    await s.expect(planc.error_rate() == 0.0)  # :136
-    await s.expect(planc.latency("p50", of="start") < 8.0)  # :137
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > expect p50 latency of start < 8s
+    await s.expect(planc.latency("p50", of="start") < 8.0)
 
 
-@planc.scenario(  # :140
+# > scenario "a clone starts identical and is then independent" {
+@planc.scenario(
     PLAN,
     "a clone starts identical and is then independent",
     clusters=[host],
@@ -252,22 +353,45 @@ async def test_machines_start_quickly_at_a_load_of(
 async def test_a_clone_starts_identical_and_is_then_independent(
     s: planc.Scenario,
 ) -> None:
-    await s.call(hypervisor.control, "create", "dolly", 16)  # :146
-    await s.call(hypervisor.control, "start", "dolly")  # :147
-    await s.call(hypervisor.control, "stop", "dolly")  # :148
-    await s.call(hypervisor.control, "clone", "dolly", "polly")  # :149
-    dolly = await s.call(hypervisor.control, "look", "dolly")  # :150
-    polly = await s.call(hypervisor.control, "look", "polly")  # :151
-    await s.expect(polly["disk"] == dolly["disk"])  # :152
-    await s.call(hypervisor.control, "start", "polly")  # :154
-    started = await s.call(hypervisor.control, "look", "polly")  # :155
-    unchanged = await s.call(hypervisor.control, "look", "dolly")  # :156
-    await s.expect(  # :157
+
+    # > call control.create("dolly", 16)
+    await s.call(hypervisor.control, "create", "dolly", 16)
+
+    # > call control.start("dolly")
+    await s.call(hypervisor.control, "start", "dolly")
+
+    # > call control.stop("dolly")
+    await s.call(hypervisor.control, "stop", "dolly")
+
+    # > call control.clone("dolly", "polly")
+    await s.call(hypervisor.control, "clone", "dolly", "polly")
+
+    # > let dolly = call control.look("dolly")
+    dolly = await s.call(hypervisor.control, "look", "dolly")
+
+    # > let polly = call control.look("polly")
+    polly = await s.call(hypervisor.control, "look", "polly")
+
+    # > expect polly.disk == dolly.disk
+    await s.expect(polly["disk"] == dolly["disk"])
+
+    # > call control.start("polly")
+    await s.call(hypervisor.control, "start", "polly")
+
+    # > let started = call control.look("polly")
+    started = await s.call(hypervisor.control, "look", "polly")
+
+    # > let unchanged = call control.look("dolly")
+    unchanged = await s.call(hypervisor.control, "look", "dolly")
+
+    # > expect started.starts == 2 and unchanged.disk == dolly.disk
+    await s.expect(
         planc.both(started["starts"] == 2, unchanged["disk"] == dolly["disk"]),
     )
 
 
-@planc.scenario(  # :160
+# > scenario "repeatedly creating and removing machines leaks nothing" {
+@planc.scenario(
     PLAN,
     "repeatedly creating and removing machines leaks nothing",
     clusters=[host],
@@ -280,17 +404,29 @@ async def test_a_clone_starts_identical_and_is_then_independent(
 async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
     s: planc.Scenario,
 ) -> None:
-    async with s.over(30.0) as run:  # :166
-        run.do(  # :167
+
+    # > over 30s {
+    async with s.over(30.0) as run:
+        # > repeat every 1500ms {
+        run.do(
             planc.repeat_every(
                 planc.quantity("1500ms"),
-                planc.do_call(hypervisor.control, "create", "guest", 16),  # :168
-                planc.do_call(hypervisor.control, "start", "guest"),  # :169
-                planc.do_call(hypervisor.control, "remove", "guest"),  # :170
+                # > call control.create("guest", 16)
+                planc.do_call(hypervisor.control, "create", "guest", 16),
+                # > call control.start("guest")
+                planc.do_call(hypervisor.control, "start", "guest"),
+                # > call control.remove("guest")
+                planc.do_call(hypervisor.control, "remove", "guest"),
             ),
         )
-    await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)  # :173
-    await s.expect(  # :174
+
+    # > expect open files growth of host < 5
+    await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)
+
+    # > expect memory growth of host < 10MiB
+    await s.expect(
         planc.memory_growth(planc.node(host, "host")) < planc.quantity("10MiB"),
     )
-    await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])  # :175
+
+    # > expect files(host, "machines/*") == []
+    await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])

@@ -4,22 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Virtual machines migrate between hosts" {
+PLAN = planc.plan(
     "Virtual machines migrate between hosts",
     source="plans/machines/migration.plan",
     owner="compute team",
     tags=["vm", "migration"],
     severity="critical",
     about="Runs QEMU in software emulation on two hosts without shared storage. The guest measures its own downtime.",
-    version=3,
+    version=4,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")
 
-hosts = planc.cluster("hosts", planc.nodes(2, hypervisor.hypervisor))  # :10
+# > cluster hosts {
+hosts = planc.cluster(
+    "hosts",
+    planc.nodes(2, hypervisor.hypervisor),
+)
 
 
-@planc.scenario(  # :14
+# > scenario "a stopped machine migrates with its disk" {
+@planc.scenario(
     PLAN,
     "a stopped machine migrates with its disk",
     clusters=[hosts],
@@ -29,22 +35,21 @@ hosts = planc.cluster("hosts", planc.nodes(2, hypervisor.hypervisor))  # :10
     only_on=["local"],
 )
 async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> None:
-    await s.call(  # :20
-        hypervisor.control,
-        "create",
-        "box",
-        16,
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :21
-    await s.call(hypervisor.control, "stop", "box", on=planc.node(hosts, "n1"))  # :22
-    before = await s.call(  # :23
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(  # :24
+
+    # > call control.create("box", 16) on n1
+    await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
+
+    # > call control.start("box") on n1
+    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
+
+    # > call control.stop("box") on n1
+    await s.call(hypervisor.control, "stop", "box", on=planc.node(hosts, "n1"))
+
+    # > let before = call control.look("box") on n1
+    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+
+    # > call control.migrate("box", "cold", "n2") on n1
+    await s.call(
         hypervisor.control,
         "migrate",
         "box",
@@ -52,27 +57,35 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
         "n2",
         on=planc.node(hosts, "n1"),
     )
-    after = await s.call(  # :25
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n2"),
-    )
-    await s.expect(  # :26
+
+    # > let after = call control.look("box") on n2
+    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+
+    # > expect after.disk == before.disk and after.state == "stopped"
+    await s.expect(
         planc.both(after["disk"] == before["disk"], after["state"] == "stopped"),
     )
-    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})  # :27
-    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n2"))  # :29
-    started = await s.call(  # :30
+
+    # > expect n1.status == {}
+    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
+
+    # > call control.start("box") on n2
+    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n2"))
+
+    # > let started = call control.look("box") on n2
+    started = await s.call(
         hypervisor.control,
         "look",
         "box",
         on=planc.node(hosts, "n2"),
     )
-    await s.expect(started["starts"] == 2)  # :31
+
+    # > expect started.starts == 2
+    await s.expect(started["starts"] == 2)
 
 
-@planc.scenario(  # :34
+# > scenario "a {how} migration causes little guest downtime" for how in ...
+@planc.scenario(
     PLAN,
     planc.text("a ", planc.var("how"), " migration causes little guest downtime"),
     clusters=[hosts],
@@ -81,26 +94,24 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     timeout=60.0,
     only_on=["local"],
 )
-@planc.for_values("how", ["warm", "live"])  # :34
+# ^
+@planc.for_values("how", ["warm", "live"])
 async def test_a_migration_causes_little_guest_downtime(
     s: planc.Scenario,
     how: planc.Expr,
 ) -> None:
-    await s.call(  # :40
-        hypervisor.control,
-        "create",
-        "box",
-        16,
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :41
-    before = await s.call(  # :42
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(  # :43
+
+    # > call control.create("box", 16) on n1
+    await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
+
+    # > call control.start("box") on n1
+    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
+
+    # > let before = call control.look("box") on n1
+    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+
+    # > call control.migrate("box", how, "n2") on n1
+    await s.call(
         hypervisor.control,
         "migrate",
         "box",
@@ -108,24 +119,30 @@ async def test_a_migration_causes_little_guest_downtime(
         "n2",
         on=planc.node(hosts, "n1"),
     )
-    after = await s.call(  # :44
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n2"),
-    )
-    await s.expect(  # :45
+
+    # > let after = call control.look("box") on n2
+    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+
+    # > expect after.qemu == "running" and after.starts == before.starts
+    await s.expect(
         planc.both(after["qemu"] == "running", after["starts"] == before["starts"]),
     )
-    stood_still = s.let(  # :46
+
+    # > let stood_still = (after.at - before.at) - (after.counted - before.co...
+    stood_still = s.let(
         "stood_still",
         after["at"] - before["at"] - (after["counted"] - before["counted"]),
     )
-    await s.expect(stood_still < 5)  # :47
-    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})  # :48
+
+    # > expect stood_still < 5
+    await s.expect(stood_still < 5)
+
+    # > expect n1.status == {}
+    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
 
 
-@planc.scenario(  # :51
+# > scenario "a slow network does not increase the downtime of a migratio...
+@planc.scenario(
     PLAN,
     "a slow network does not increase the downtime of a migration",
     clusters=[hosts],
@@ -138,27 +155,26 @@ async def test_a_migration_causes_little_guest_downtime(
 async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     s: planc.Scenario,
 ) -> None:
-    await s.call(  # :57
-        hypervisor.control,
-        "create",
-        "box",
-        16,
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :58
-    await s.do(  # :59
+
+    # > call control.create("box", 16) on n1
+    await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
+
+    # > call control.start("box") on n1
+    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
+
+    # > limit links between n1 and n2 to 1Mbit/s
+    await s.do(
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
             planc.quantity("1Mbit/s"),
         ),
     )
-    before = await s.call(  # :60
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(  # :61
+
+    # > let before = call control.look("box") on n1
+    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+
+    # > call control.migrate("box", "live", "n2") on n1
+    await s.call(
         hypervisor.control,
         "migrate",
         "box",
@@ -166,19 +182,21 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
         "n2",
         on=planc.node(hosts, "n1"),
     )
-    after = await s.call(  # :62
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n2"),
-    )
-    await s.expect(after["at"] - before["at"] > 6)  # :63
-    await s.expect(  # :64
+
+    # > let after = call control.look("box") on n2
+    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+
+    # > expect after.at - before.at > 6
+    await s.expect(after["at"] - before["at"] > 6)
+
+    # > expect (after.at - before.at) - (after.counted - before.counted) < 5
+    await s.expect(
         after["at"] - before["at"] - (after["counted"] - before["counted"]) < 5,
     )
 
 
-@planc.scenario(  # :67
+# > scenario "when the destination dies during a migration, the machine s...
+@planc.scenario(
     PLAN,
     "when the destination dies during a migration, the machine stays on the source",
     clusters=[hosts],
@@ -191,22 +209,25 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
 async def test_when_the_destination_dies_during_a_migration_the_machine(
     s: planc.Scenario,
 ) -> None:
-    await s.call(  # :73
-        hypervisor.control,
-        "create",
-        "box",
-        16,
-        on=planc.node(hosts, "n1"),
-    )
-    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))  # :74
-    await s.do(  # :75
+
+    # > call control.create("box", 16) on n1
+    await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
+
+    # > call control.start("box") on n1
+    await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
+
+    # > limit links between n1 and n2 to 1Mbit/s
+    await s.do(
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
             planc.quantity("1Mbit/s"),
         ),
     )
-    async with s.over(10.0) as run:  # :76
-        run.at(  # :77
+
+    # > over 10s {
+    async with s.over(10.0) as run:
+        # > at 0s expect call control.migrate("box", "live", "n2") on n1 fails
+        run.at(
             0.0,
             planc.do_expect(
                 planc.fails(
@@ -221,16 +242,21 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
                 ),
             ),
         )
-        run.at(3.0, planc.crash(planc.node(hosts, "n2")))  # :78
-    box = await s.call(  # :80
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n1"),
-    )
-    await s.expect(planc.both(box["qemu"] == "running", box["starts"] == 1))  # :81
-    await s.do(planc.heal())  # :83
-    await s.wait_until(  # :84
+
+        # > at 3s crash n2
+        run.at(3.0, planc.crash(planc.node(hosts, "n2")))
+
+    # > let box = call control.look("box") on n1
+    box = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+
+    # > expect box.qemu == "running" and box.starts == 1
+    await s.expect(planc.both(box["qemu"] == "running", box["starts"] == 1))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > wait until http GET "{url(n2, http)}/machines" within 10s
+    await s.wait_until(
         planc.succeeds(
             planc.do_http(
                 "GET",
@@ -239,7 +265,9 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
         ),
         within=10.0,
     )
-    await s.call(  # :85
+
+    # > call control.migrate("box", "live", "n2") on n1
+    await s.call(
         hypervisor.control,
         "migrate",
         "box",
@@ -247,10 +275,9 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
         "n2",
         on=planc.node(hosts, "n1"),
     )
-    moved = await s.call(  # :86
-        hypervisor.control,
-        "look",
-        "box",
-        on=planc.node(hosts, "n2"),
-    )
-    await s.expect(planc.both(moved["qemu"] == "running", moved["starts"] == 1))  # :87
+
+    # > let moved = call control.look("box") on n2
+    moved = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+
+    # > expect moved.qemu == "running" and moved.starts == 1
+    await s.expect(planc.both(moved["qemu"] == "running", moved["starts"] == 1))

@@ -4,20 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A virtual machine makes only legal state transitions" {
+PLAN = planc.plan(
     "A virtual machine makes only legal state transitions",
     source="plans/machines/vm.plan",
     owner="compute team",
     tags=["vm"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 vm = planc.library("systems/vm.py")
 
-host = planc.cluster("host", planc.nodes(1, vm.vm, name="box"))  # :9
+# > cluster host {
+host = planc.cluster(
+    "host",
+    planc.nodes(1, vm.vm, name="box"),
+)
 
-life = planc.machine(  # :13
+# > machine life on host {
+life = planc.machine(
     "life",
     on=host,
     client=vm.control,
@@ -33,7 +39,8 @@ life = planc.machine(  # :13
 )
 
 
-@planc.scenario(  # :24
+# > scenario "created, running, paused, running, stopped" {
+@planc.scenario(
     PLAN,
     "created, running, paused, running, stopped",
     clusters=[host],
@@ -41,32 +48,49 @@ life = planc.machine(  # :13
     timeout=20.0,
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
-    await s.expect(  # :28
-        planc.status_of(planc.node(host, "box"))["state"] == "created",
-    )
-    await s.call(vm.control, "start", "box")  # :29
-    await s.eventually(  # :30
+
+    # > expect host.box.status.state == "created"
+    await s.expect(planc.status_of(planc.node(host, "box"))["state"] == "created")
+
+    # > call control.start("box")
+    await s.call(vm.control, "start", "box")
+
+    # > eventually within 2s host.box.status.state == "running"
+    await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
     )
-    await s.call(vm.control, "pause", "box")  # :31
-    await s.eventually(  # :32
+
+    # > call control.pause("box")
+    await s.call(vm.control, "pause", "box")
+
+    # > eventually within 2s host.box.status.state == "paused"
+    await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "paused",
         within=2.0,
     )
-    await s.call(vm.control, "resume", "box")  # :33
-    await s.eventually(  # :34
+
+    # > call control.resume("box")
+    await s.call(vm.control, "resume", "box")
+
+    # > eventually within 2s host.box.status.state == "running"
+    await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
     )
-    await s.call(vm.control, "stop", "box")  # :35
-    await s.eventually(  # :36
+
+    # > call control.stop("box")
+    await s.call(vm.control, "stop", "box")
+
+    # > eventually within 2s host.box.status.state == "stopped"
+    await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "stopped",
         within=2.0,
     )
 
 
-@planc.scenario(  # :39
+# > scenario "no illegal transition is accepted" {
+@planc.scenario(
     PLAN,
     "no illegal transition is accepted",
     clusters=[host],
@@ -75,5 +99,9 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     timeout=60.0,
 )
 async def test_no_illegal_transition_is_accepted(s: planc.Scenario) -> None:
-    await s.explore(life, steps=200)  # :44
-    await s.expect(planc.every_illegal_transition_is_refused())  # :45
+
+    # > explore life for 200 steps
+    await s.explore(life, steps=200)
+
+    # > expect every illegal transition is refused
+    await s.expect(planc.every_illegal_transition_is_refused())

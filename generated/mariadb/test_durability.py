@@ -4,30 +4,40 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "MariaDB keeps acknowledged writes" {
+PLAN = planc.plan(
     "MariaDB keeps acknowledged writes",
     source="plans/mariadb/durability.plan",
     tags=["mariadb", "disk"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 mariadb = planc.library("../_planc/mariadb.py")
 
-db = planc.cluster("db", planc.nodes(1, mariadb.mariadb))  # :8
+# > cluster db {
+db = planc.cluster(
+    "db",
+    planc.nodes(1, mariadb.mariadb),
+)
 
-traffic = planc.workload(  # :12
+# > workload traffic on db {
+traffic = planc.workload(
     "traffic",
     on=db,
     client=mariadb.registers,
     clients=6,
     rate=200.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
 
-@planc.scenario(  # :19
+# > scenario "writes survive a crash" {
+@planc.scenario(
     PLAN,
     "writes survive a crash",
     clusters=[db],
@@ -41,10 +51,14 @@ traffic = planc.workload(  # :12
     ],
 )
 async def test_writes_survive_a_crash(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=5.0) as run:  # :23
-        run.at(  # :24
-            2.0,
-            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
-        )
-    await s.expect(planc.history().is_("linearizable"))  # :27
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :28
+
+    # > run traffic for 5s {
+    async with s.run(traffic, seconds=5.0) as run:
+        # > at 2s crash n1 for 500ms
+        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

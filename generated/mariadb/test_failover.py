@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The primary is lost, and its replica takes over" {
+PLAN = planc.plan(
     "The primary is lost, and its replica takes over",
     source="plans/mariadb/failover.plan",
     tags=["mariadb", "failover"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 mariadb = planc.library("../_planc/mariadb.py")
 
 
-@planc.scenario(  # :8
+# > scenario "control: a semi-synchronous replica has every acknowledged ...
+@planc.scenario(
     PLAN,
     "control: a semi-synchronous replica has every acknowledged write",
     covers=["con-failover"],
@@ -31,13 +33,18 @@ mariadb = planc.library("../_planc/mariadb.py")
 async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
     s: planc.Scenario,
 ) -> None:
-    mariadb_nodes = await s.cluster(  # :11
+
+    # > cluster mariadb_nodes {
+    mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(2, mariadb.mariadb),
         set={"semi_sync": True},
     )
-    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:  # :16
-        run.at(  # :17
+
+    # > run mariadb_load for 8s {
+    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
+        # > at 2s partition n1 | n2 for 3s
+        run.at(
             2.0,
             planc.partition(
                 planc.node(mariadb_nodes, "n1"),
@@ -45,18 +52,27 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
                 seconds=3.0,
             ),
         )
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))  # :18
-        run.at(  # :19
+
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+
+        # > at 4s call admin.promote() on n2
+        run.at(
             4.0,
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
-    await s.expect(  # :22
+
+    # > expect n2.status.role == "primary"
+    await s.expect(
         planc.status_of(planc.node(mariadb_nodes, "n2"))["role"] == "primary",
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :23
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :26
+# > scenario "an asynchronous replica loses acknowledged writes" {
+@planc.scenario(
     PLAN,
     "an asynchronous replica loses acknowledged writes",
     covers=["con-failover"],
@@ -72,12 +88,17 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
 async def test_an_asynchronous_replica_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
-    mariadb_nodes = await s.cluster(  # :29
+
+    # > cluster mariadb_nodes {
+    mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(2, mariadb.mariadb),
     )
-    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:  # :33
-        run.at(  # :34
+
+    # > run mariadb_load for 8s {
+    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
+        # > at 2s partition n1 | n2 for 3s
+        run.at(
             2.0,
             planc.partition(
                 planc.node(mariadb_nodes, "n1"),
@@ -85,9 +106,15 @@ async def test_an_asynchronous_replica_loses_acknowledged_writes(
                 seconds=3.0,
             ),
         )
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))  # :35
-        run.at(  # :36
+
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+
+        # > at 4s call admin.promote() on n2
+        run.at(
             4.0,
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :39
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())

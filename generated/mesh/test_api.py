@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The API reports errors correctly" {
+PLAN = planc.plan(
     "The API reports errors correctly",
     source="plans/mesh/api.plan",
     owner="mesh team",
     tags=["redis", "http"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(  # :9
+# > cluster mesh {
+mesh = planc.cluster(
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
@@ -23,7 +25,8 @@ mesh = planc.cluster(  # :9
 )
 
 
-@planc.scenario(  # :15
+# > scenario "{method} {path} {body} gets {status}" {
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("method"),
@@ -39,7 +42,8 @@ mesh = planc.cluster(  # :9
     catches=["always_200"],
     timeout=40.0,
 )
-@planc.cases(  # :15
+# ^
+@planc.cases(
     ["method", "path", "body", "status"],
     [
         ("POST", "/enqueue", "oops", 422),
@@ -57,15 +61,20 @@ async def test_gets(
     body: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    reply = await s.http(  # :28
+
+    # > let reply = http method "{url(gate, http)}{path}" body "{body}"
+    reply = await s.http(
         method,
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), path),
         body=planc.text(body),
     )
-    await s.expect(reply["status"] == status)  # :29
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)
 
 
-@planc.scenario(  # :32
+# > scenario "an unexpected error gets 500 and a Redis outage gets 503, w...
+@planc.scenario(
     PLAN,
     "an unexpected error gets 500 and a Redis outage gets 503, without internal details",
     clusters=[mesh],
@@ -77,27 +86,42 @@ async def test_gets(
 async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     s: planc.Scenario,
 ) -> None:
-    await s.call(mesh_2.operator, "set", "results:odd", "no stream")  # :37
-    odd = await s.http(  # :38
+
+    # > call operator.set("results:odd", "no stream")
+    await s.call(mesh_2.operator, "set", "results:odd", "no stream")
+
+    # > let odd = http GET "{url(gate, http)}/results?topic=odd"
+    odd = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/results?topic=odd"),
     )
-    await s.expect(odd["status"] == 500)  # :39
-    await s.expect(  # :40
+
+    # > expect odd.status == 500
+    await s.expect(odd["status"] == 500)
+
+    # > expect odd.json == { error: "this should not happen, and is in our lo...
+    await s.expect(
         odd["json"] == {"error": "this should not happen, and is in our log"},
     )
-    await s.do(planc.crash(planc.node(mesh, "redis")))  # :42
-    away = await s.http(  # :43
+
+    # > crash redis
+    await s.do(planc.crash(planc.node(mesh, "redis")))
+
+    # > let away = http GET "{url(gate, http)}/health"
+    away = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/health"),
     )
-    await s.expect(away["status"] == 503)  # :44
-    await s.expect(  # :45
-        away["json"] == {"error": "the store is away or full: try again"},
-    )
+
+    # > expect away.status == 503
+    await s.expect(away["status"] == 503)
+
+    # > expect away.json == { error: "the store is away or full: try again" }
+    await s.expect(away["json"] == {"error": "the store is away or full: try again"})
 
 
-@planc.scenario(  # :48
+# > scenario "a client above its limit gets 429 with a time to retry" {
+@planc.scenario(
     PLAN,
     "a client above its limit gets 429 with a time to retry",
     covers=["mesh-api"],
@@ -107,24 +131,33 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
 async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(  # :52
+
+    # > cluster mesh {
+    mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         set={"most_asked": 0},
     )
-    reply = await s.http(  # :58
+
+    # > let reply = http POST "{url(gate, http)}/enqueue" json { topic: "work...
+    reply = await s.http(
         "POST",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/enqueue"),
         json={"topic": "work", "task": {"do": "echo"}},
     )
-    await s.expect(  # :59
+
+    # > expect reply.status == 429 and reply.headers["retry-after"] == "1"
+    await s.expect(
         planc.both(reply["status"] == 429, reply["headers"]["retry-after"] == "1"),
     )
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)  # :60
+
+    # > expect gate.status.open == 0
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)
 
 
-@planc.scenario(  # :63
+# > scenario "paginated results contain each result once" {
+@planc.scenario(
     PLAN,
     "paginated results contain each result once",
     clusters=[mesh],
@@ -133,24 +166,33 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     timeout=40.0,
 )
 async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> None:
-    for value in await s.each([1, 2, 3, 4, 5]):  # :68
-        await s.call(  # :69
+
+    # > for value in [1, 2, 3, 4, 5] {
+    for value in await s.each([1, 2, 3, 4, 5]):
+        # > call desk.submit({ do: "echo", value: value })
+        await s.call(
             mesh_2.desk,
             "submit",
             planc.record({"do": "echo", "value": value}),
         )
-    await s.eventually(  # :71
+
+    # > eventually within 5s gate.status.done == 5
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["done"] == 5,
         within=5.0,
     )
-    first_page = await s.http(  # :72
+
+    # > let first_page = http GET "{url(gate, http)}/results?topic=work&count=3"
+    first_page = await s.http(
         "GET",
         planc.text(
             planc.url(planc.node(mesh, "gate"), "http"),
             "/results?topic=work&count=3",
         ),
     )
-    second_page = await s.http(  # :73
+
+    # > let second_page = http GET "{url(gate, http)}/results?topic=work&coun...
+    second_page = await s.http(
         "GET",
         planc.text(
             planc.url(planc.node(mesh, "gate"), "http"),
@@ -158,11 +200,16 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
             first_page["json"]["after"],
         ),
     )
-    await s.expect(planc.len_(first_page["json"]["results"]) == 3)  # :74
-    await s.expect(planc.len_(second_page["json"]["results"]) == 2)  # :75
+
+    # > expect len(first_page.json.results) == 3
+    await s.expect(planc.len_(first_page["json"]["results"]) == 3)
+
+    # > expect len(second_page.json.results) == 2
+    await s.expect(planc.len_(second_page["json"]["results"]) == 2)
 
 
-@planc.scenario(  # :78
+# > scenario "agents are listed only while they are alive" {
+@planc.scenario(
     PLAN,
     "agents are listed only while they are alive",
     clusters=[mesh],
@@ -172,21 +219,31 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     needs=["crash", "stop"],
 )
 async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) -> None:
-    await s.expect(  # :83
+
+    # > expect call desk.agents() has value == { a1: 0, a2: 0 }
+    await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a1": 0, "a2": 0},
         ),
     )
-    await s.do(planc.stop(planc.node(mesh, "a1")))  # :84
-    await s.expect(  # :85
+
+    # > stop a1
+    await s.do(planc.stop(planc.node(mesh, "a1")))
+
+    # > expect call desk.agents() has value == { a2: 0 }
+    await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a2": 0},
         ),
     )
-    await s.do(planc.crash(planc.node(mesh, "a2")))  # :86
-    await s.eventually(  # :87
+
+    # > crash a2
+    await s.do(planc.crash(planc.node(mesh, "a2")))
+
+    # > eventually within 3s call desk.agents() has value == {}
+    await s.eventually(
         planc.answers(planc.do_call(mesh_2.desk, "agents"), planc.var("value") == {}),
         within=3.0,
     )

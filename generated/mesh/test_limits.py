@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The mesh accepts tasks up to its capacity and refuses the rest" {
+PLAN = planc.plan(
     "The mesh accepts tasks up to its capacity and refuses the rest",
     source="plans/mesh/limits.plan",
     owner="mesh team",
     tags=["redis", "http"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(  # :9
+# > cluster mesh {
+mesh = planc.cluster(
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(2, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
 )
 
-letters = planc.workload(  # :15
+# > workload letters on mesh {
+letters = planc.workload(
     "letters",
     on=mesh,
     client=mesh_2.visitor,
@@ -32,7 +35,8 @@ letters = planc.workload(  # :15
     operations=60,
 )
 
-crowd = planc.workload(  # :23
+# > workload crowd on mesh {
+crowd = planc.workload(
     "crowd",
     on=mesh,
     client=mesh_2.visitor,
@@ -42,7 +46,8 @@ crowd = planc.workload(  # :23
     operations=300,
 )
 
-steady = planc.workload(  # :31
+# > workload steady on mesh {
+steady = planc.workload(
     "steady",
     on=mesh,
     client=mesh_2.visitor,
@@ -51,7 +56,8 @@ steady = planc.workload(  # :31
     mix={"add": 1.0},
 )
 
-flood = planc.workload(  # :38
+# > workload flood on mesh {
+flood = planc.workload(
     "flood",
     on=mesh,
     client=mesh_2.visitor,
@@ -61,7 +67,8 @@ flood = planc.workload(  # :38
 )
 
 
-@planc.scenario(  # :45
+# > scenario "tasks of a hundred kilobytes arrive intact" {
+@planc.scenario(
     PLAN,
     "tasks of a hundred kilobytes arrive intact",
     clusters=[mesh],
@@ -71,16 +78,23 @@ flood = planc.workload(  # :38
     user_code=[mesh_2.visitor],
 )
 async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> None:
-    async with s.run(letters):  # :50
+
+    # > run letters
+    async with s.run(letters):
         pass
-    await s.eventually(  # :51
+
+    # > eventually within 20s gate1.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :53
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :56
+# > scenario "tasks of fifty concurrent clients complete and get unique i...
+@planc.scenario(
     PLAN,
     "tasks of fifty concurrent clients complete and get unique ids",
     clusters=[mesh],
@@ -92,18 +106,29 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
 async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(crowd):  # :61
+
+    # > run crowd
+    async with s.run(crowd):
         pass
-    await s.eventually(  # :62
+
+    # > eventually within 30s gate1.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=30.0,
     )
-    await s.expect(planc.history().is_("unique-ids"))  # :64
-    await s.expect(planc.history().is_("exactly-once"))  # :65
-    await s.expect(planc.error_rate() == 0.0)  # :66
+
+    # > expect history is unique-ids
+    await s.expect(planc.history().is_("unique-ids"))
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
 
 
-@planc.scenario(  # :69
+# > scenario "tasks that cannot complete in time are refused on submissio...
+@planc.scenario(
     PLAN,
     "tasks that cannot complete in time are refused on submission",
     covers=["mesh-backpressure"],
@@ -115,22 +140,30 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
 async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(  # :73
+
+    # > cluster mesh {
+    mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(2, mesh_2.api, name="gate"),
         planc.nodes(3, mesh_2.agent, name="a", spare=True),
         set={"most_open": 40},
     )
-    async with s.run(flood):  # :80
+
+    # > run flood
+    async with s.run(flood):
         pass
-    await s.expect(  # :81
+
+    # > expect gate1.status.open >= 40 and gate1.status.open <= 45
+    await s.expect(
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["open"] >= 40,
             planc.status_of(planc.node(mesh, "gate1"))["open"] <= 45,
         ),
     )
-    await s.do(  # :82
+
+    # > start a1, a2, a3
+    await s.do(
         planc.start(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -139,14 +172,19 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
             ),
         ),
     )
-    await s.eventually(  # :83
+
+    # > eventually within 20s gate1.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :84
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :87
+# > scenario "the rate limit of a client holds across all API processes" {
+@planc.scenario(
     PLAN,
     "the rate limit of a client holds across all API processes",
     covers=["mesh-backpressure"],
@@ -157,29 +195,40 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
 async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(  # :91
+
+    # > cluster mesh {
+    mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(2, mesh_2.api, name="gate"),
         planc.nodes(3, mesh_2.agent, name="a"),
         set={"most_asked": 20},
     )
-    async with s.run(steady, seconds=5.0):  # :98
+
+    # > run steady for 5s
+    async with s.run(steady, seconds=5.0):
         pass
-    await s.eventually(  # :99
+
+    # > eventually within 5s gate1.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=5.0,
     )
-    await s.expect(  # :102
+
+    # > expect gate1.status.done >= 80 and gate1.status.done <= 124
+    await s.expect(
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["done"] >= 80,
             planc.status_of(planc.node(mesh, "gate1"))["done"] <= 124,
         ),
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :103
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :106
+# > scenario "a full Redis refuses new tasks, keeps existing ones, and re...
+@planc.scenario(
     PLAN,
     "a full Redis refuses new tasks, keeps existing ones, and recovers when memory is freed",
     clusters=[mesh],
@@ -192,8 +241,11 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
 async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(steady, seconds=7.0) as run:  # :112
-        run.at(  # :113
+
+    # > run steady for 7s {
+    async with s.run(steady, seconds=7.0) as run:
+        # > at 2s call operator.limit_memory("1mb") on redis
+        run.at(
             2.0,
             planc.do_call(
                 mesh_2.operator,
@@ -202,7 +254,9 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
                 on=planc.node(mesh, "redis"),
             ),
         )
-        run.at(  # :114
+
+        # > at 4s call operator.limit_memory("64mb") on redis
+        run.at(
             4.0,
             planc.do_call(
                 mesh_2.operator,
@@ -211,9 +265,15 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
                 on=planc.node(mesh, "redis"),
             ),
         )
-    await s.eventually(  # :116
+
+    # > eventually within 20s gate1.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
-    await s.expect(planc.availability() < planc.quantity("100%"))  # :118
-    await s.expect(planc.history().is_("exactly-once"))  # :119
+
+    # > expect availability < 100%
+    await s.expect(planc.availability() < planc.quantity("100%"))
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))

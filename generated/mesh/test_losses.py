@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "No accepted task is lost or completed twice" {
+PLAN = planc.plan(
     "No accepted task is lost or completed twice",
     source="plans/mesh/losses.plan",
     owner="mesh team",
     tags=["redis", "agents"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(  # :9
+# > cluster mesh {
+mesh = planc.cluster(
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
 )
 
-tasks = planc.workload(  # :15
+# > workload tasks on mesh {
+tasks = planc.workload(
     "tasks",
     on=mesh,
     client=mesh_2.visitor,
@@ -31,7 +34,8 @@ tasks = planc.workload(  # :15
     mix={"add": 1.0},
 )
 
-fewer_tasks = planc.workload(  # :22
+# > workload fewer_tasks on mesh {
+fewer_tasks = planc.workload(
     "fewer_tasks",
     on=mesh,
     client=mesh_2.visitor,
@@ -41,7 +45,8 @@ fewer_tasks = planc.workload(  # :22
 )
 
 
-@planc.scenario(  # :29
+# > scenario "killing agents loses no task" {
+@planc.scenario(
     PLAN,
     "killing agents loses no task",
     clusters=[mesh],
@@ -52,18 +57,30 @@ fewer_tasks = planc.workload(  # :22
     user_code=[mesh_2.visitor],
 )
 async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
-    async with s.run(tasks, seconds=6.0) as run:  # :34
-        run.at(1.0, planc.crash(planc.node(mesh, "a1"), seconds=2.0))  # :35
-        run.at(2.0, planc.crash(planc.node(mesh, "a2"), seconds=2.0))  # :36
-        run.at(3.0, planc.crash(planc.node(mesh, "a3"), seconds=2.0))  # :37
-    await s.eventually(  # :39
+
+    # > run tasks for 6s {
+    async with s.run(tasks, seconds=6.0) as run:
+        # > at 1s crash a1 for 2s
+        run.at(1.0, planc.crash(planc.node(mesh, "a1"), seconds=2.0))
+
+        # > at 2s crash a2 for 2s
+        run.at(2.0, planc.crash(planc.node(mesh, "a2"), seconds=2.0))
+
+        # > at 3s crash a3 for 2s
+        run.at(3.0, planc.crash(planc.node(mesh, "a3"), seconds=2.0))
+
+    # > eventually within 15s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :41
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :44
+# > scenario "a task that was delivered to two agents has one result" {
+@planc.scenario(
     PLAN,
     "a task that was delivered to two agents has one result",
     clusters=[mesh],
@@ -76,27 +93,39 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
 async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(fewer_tasks, seconds=8.0) as run:  # :49
-        run.at(  # :50
+
+    # > run fewer_tasks for 8s {
+    async with s.run(fewer_tasks, seconds=8.0) as run:
+        # > at 1s pause a1 for 1500ms
+        run.at(
             1.0,
             planc.pause(planc.node(mesh, "a1"), seconds=planc.quantity("1500ms")),
         )
-        run.at(  # :51
+
+        # > at 3s pause a2 for 1500ms
+        run.at(
             3.0,
             planc.pause(planc.node(mesh, "a2"), seconds=planc.quantity("1500ms")),
         )
-        run.at(  # :52
+
+        # > at 5s pause a3 for 1500ms
+        run.at(
             5.0,
             planc.pause(planc.node(mesh, "a3"), seconds=planc.quantity("1500ms")),
         )
-    await s.eventually(  # :54
+
+    # > eventually within 15s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :56
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :59
+# > scenario "tasks wait for hours until an agent processes them" {
+@planc.scenario(
     PLAN,
     "tasks wait for hours until an agent processes them",
     clusters=[mesh],
@@ -109,7 +138,9 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
 async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     s: planc.Scenario,
 ) -> None:
-    await s.do(  # :64
+
+    # > stop a1, a2, a3
+    await s.do(
         planc.stop(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -118,17 +149,26 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
             ),
         ),
     )
-    async with s.run(tasks, seconds=2.0):  # :65
+
+    # > run tasks for 2s
+    async with s.run(tasks, seconds=2.0):
         pass
-    await s.do(planc.start(planc.node(mesh, "a1")))  # :66
-    await s.eventually(  # :67
+
+    # > start a1
+    await s.do(planc.start(planc.node(mesh, "a1")))
+
+    # > eventually within 15s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :69
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
 
 
-@planc.scenario(  # :72
+# > scenario "no task is lost in intermittent and extended Redis outages" {
+@planc.scenario(
     PLAN,
     "no task is lost in intermittent and extended Redis outages",
     clusters=[mesh],
@@ -141,12 +181,17 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
 async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(fewer_tasks, seconds=16.0) as run:  # :77
-        run.at(  # :78
+
+    # > run fewer_tasks for 16s {
+    async with s.run(fewer_tasks, seconds=16.0) as run:
+        # > at 1s crash redis for 500ms
+        run.at(
             1.0,
             planc.crash(planc.node(mesh, "redis"), seconds=planc.quantity("500ms")),
         )
-        run.at(  # :79
+
+        # > at 3s drop 25% on links of redis for 3s
+        run.at(
             3.0,
             planc.drop(
                 planc.links_of(planc.node(mesh, "redis")),
@@ -154,16 +199,25 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
                 seconds=3.0,
             ),
         )
-        run.at(7.0, planc.crash(planc.node(mesh, "redis"), seconds=4.0))  # :80
-    await s.eventually(  # :82
+
+        # > at 7s crash redis for 4s
+        run.at(7.0, planc.crash(planc.node(mesh, "redis"), seconds=4.0))
+
+    # > eventually within 20s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :84
-    await s.expect(planc.recovery() < 6.0)  # :85
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect recovery after each fault < 6s
+    await s.expect(planc.recovery() < 6.0)
 
 
-@planc.scenario(  # :88
+# > scenario "a command that times out on a slow Redis is not executed tw...
+@planc.scenario(
     PLAN,
     "a command that times out on a slow Redis is not executed twice",
     clusters=[mesh],
@@ -176,24 +230,35 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
 async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(fewer_tasks, seconds=12.0) as run:  # :93
-        run.do(  # :94
+
+    # > run fewer_tasks for 12s {
+    async with s.run(fewer_tasks, seconds=12.0) as run:
+        # > slow links of redis by 100ms +/- 50ms
+        run.do(
             planc.slow(
                 planc.links_of(planc.node(mesh, "redis")),
                 planc.quantity("100ms"),
                 jitter=planc.quantity("50ms"),
             ),
         )
-        run.at(  # :95
+
+        # > at 2s pause redis for 2500ms
+        run.at(
             2.0,
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
-        run.at(  # :96
+
+        # > at 7s pause redis for 2500ms
+        run.at(
             7.0,
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
-    await s.eventually(  # :98
+
+    # > eventually within 20s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :100
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))

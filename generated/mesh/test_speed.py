@@ -4,26 +4,32 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The mesh meets its performance targets" {
+PLAN = planc.plan(
     "The mesh meets its performance targets",
     source="plans/mesh/speed.plan",
     owner="mesh team",
     tags=["redis", "performance"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(  # :9
+# > cluster mesh {
+mesh = planc.cluster(
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(4, mesh_2.agent, name="a"),
-    set={"memory": "256mb", "sync": "everysec"},
+    set={
+        "memory": "256mb",
+        "sync": "everysec",
+    },
 )
 
-one = planc.workload(  # :17
+# > workload one on mesh {
+one = planc.workload(
     "one",
     on=mesh,
     client=mesh_2.desk,
@@ -32,7 +38,8 @@ one = planc.workload(  # :17
     mix={"add": 1.0},
 )
 
-ten = planc.workload(  # :24
+# > workload ten on mesh {
+ten = planc.workload(
     "ten",
     on=mesh,
     client=mesh_2.desk,
@@ -41,7 +48,8 @@ ten = planc.workload(  # :24
     mix={"add": 1.0},
 )
 
-letters = planc.workload(  # :31
+# > workload letters on mesh {
+letters = planc.workload(
     "letters",
     on=mesh,
     client=mesh_2.visitor,
@@ -52,7 +60,8 @@ letters = planc.workload(  # :31
 )
 
 
-@planc.scenario(  # :39
+# > scenario "a hundred tasks a second from one client, two hundred from ...
+@planc.scenario(
     PLAN,
     "a hundred tasks a second from one client, two hundred from ten",
     clusters=[mesh],
@@ -64,28 +73,49 @@ letters = planc.workload(  # :31
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
 ) -> None:
-    s.mark("one")  # :45
-    async with s.run(one, seconds=3.0):  # :46
+
+    # > mark "one"
+    s.mark("one")
+
+    # > run one for 3s
+    async with s.run(one, seconds=3.0):
         pass
-    s.mark("ten")  # :47
-    async with s.run(ten, seconds=3.0):  # :48
+
+    # > mark "ten"
+    s.mark("ten")
+
+    # > run ten for 3s
+    async with s.run(ten, seconds=3.0):
         pass
-    s.mark("end")  # :49
-    await s.expect(  # :51
+
+    # > mark "end"
+    s.mark("end")
+
+    # > expect throughput on one between "one" and "ten" >= 95/s
+    await s.expect(
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
     )
-    await s.expect(  # :52
+
+    # > expect throughput on ten between "ten" and "end" >= 190/s
+    await s.expect(
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
     )
-    await s.expect(planc.latency("mean") < planc.quantity("100ms"))  # :53
-    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :54
-    await s.eventually(  # :55
+
+    # > expect mean latency < 100ms
+    await s.expect(planc.latency("mean") < planc.quantity("100ms"))
+
+    # > expect error rate < 1%
+    await s.expect(planc.error_rate() < planc.quantity("1%"))
+
+    # > eventually within 5s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
     )
 
 
-@planc.scenario(  # :58
+# > scenario "at fifty tasks a second two agents do not fall behind" {
+@planc.scenario(
     PLAN,
     "at fifty tasks a second two agents do not fall behind",
     covers=["mesh-throughput"],
@@ -95,21 +125,32 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
 async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     s: planc.Scenario,
 ) -> None:
-    mesh = await s.cluster(  # :62
+
+    # > cluster mesh {
+    mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         planc.nodes(2, mesh_2.agent, name="a"),
         set={"sync": "everysec"},
     )
-    async with s.run(ten, seconds=15.0, rate=50.0):  # :69
+
+    # > run ten for 15s at 50/s
+    async with s.run(ten, seconds=15.0, rate=50.0):
         pass
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)  # :70
-    await s.expect(planc.throughput() >= 48.0)  # :71
-    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :72
+
+    # > expect gate.status.open < 50
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)
+
+    # > expect throughput >= 48/s
+    await s.expect(planc.throughput() >= 48.0)
+
+    # > expect error rate < 1%
+    await s.expect(planc.error_rate() < planc.quantity("1%"))
 
 
-@planc.scenario(  # :75
+# > scenario "memory does not grow with the tasks" {
+@planc.scenario(
     PLAN,
     "memory does not grow with the tasks",
     clusters=[mesh],
@@ -121,21 +162,31 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     user_code=[mesh_2.visitor],
 )
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(  # :82
+
+    # > run letters until gate.status.done > 200 within 30s
+    async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
         seconds=30.0,
     ):
         pass
-    s.mark("warm")  # :83
-    async with s.run(  # :84
+
+    # > mark "warm"
+    s.mark("warm")
+
+    # > run letters until gate.status.done > 800 within 60s
+    async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
         seconds=60.0,
     ):
         pass
-    s.mark("end")  # :85
-    await s.expect(  # :87
+
+    # > mark "end"
+    s.mark("end")
+
+    # > expect memory growth of a1, a2, a3, a4, gate between "warm" and "end"...
+    await s.expect(
         planc.memory_growth(
             planc.items(
                 [

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Agents share tasks, and each task completes" {
+PLAN = planc.plan(
     "Agents share tasks, and each task completes",
     source="plans/mesh/tasks.plan",
     owner="mesh team",
     tags=["redis", "agents"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
 
-mesh = planc.cluster(  # :9
+# > cluster mesh {
+mesh = planc.cluster(
     "mesh",
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(3, mesh_2.agent, name="a"),
 )
 
-tasks = planc.workload(  # :15
+# > workload tasks on mesh {
+tasks = planc.workload(
     "tasks",
     on=mesh,
     client=mesh_2.visitor,
@@ -32,7 +35,8 @@ tasks = planc.workload(  # :15
 )
 
 
-@planc.scenario(  # :22
+# > scenario "a task is accepted, processed and has a result" {
+@planc.scenario(
     PLAN,
     "a task is accepted, processed and has a result",
     covers=["mesh-task"],
@@ -41,20 +45,32 @@ tasks = planc.workload(  # :15
     needs=["start"],
 )
 async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) -> None:
-    late = await s.cluster(  # :26
+
+    # > cluster late {
+    late = await s.cluster(
         "late",
         planc.nodes(1, mesh_2.store, name="redis"),
         planc.nodes(1, mesh_2.api, name="gate"),
         planc.nodes(1, mesh_2.agent, name="a", spare=True),
     )
-    id_ = await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})  # :32
-    await s.do(planc.start(planc.node(late, "a")))  # :33
-    await s.eventually(  # :34
+
+    # > let id = call desk.submit({ do: "echo", value: "hello" })
+    id_ = await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
+
+    # > start a
+    await s.do(planc.start(planc.node(late, "a")))
+
+    # > eventually within 5s gate.status == { open: 0, done: 1, dead: 0 }
+    await s.eventually(
         planc.status_of(planc.node(late, "gate")) == {"open": 0, "done": 1, "dead": 0},
         within=5.0,
     )
-    results = await s.call(mesh_2.desk, "results")  # :35
-    await s.expect(  # :36
+
+    # > let results = call desk.results()
+    results = await s.call(mesh_2.desk, "results")
+
+    # > expect results == [{ id: id, value: "hello", agent: "a" }]
+    await s.expect(
         results
         == planc.items(
             [planc.record({"id": id_, "value": "hello", "agent": "a"})],
@@ -62,7 +78,8 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
 
-@planc.scenario(  # :39
+# > scenario "three agents share the tasks, and no task goes to two of th...
+@planc.scenario(
     PLAN,
     "three agents share the tasks, and no task goes to two of them",
     clusters=[mesh],
@@ -74,25 +91,38 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
 async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(tasks, seconds=4.0):  # :44
+
+    # > run tasks for 4s
+    async with s.run(tasks, seconds=4.0):
         pass
-    await s.eventually(  # :45
+
+    # > eventually within 10s gate.status.open == 0
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=10.0,
     )
-    await s.expect(planc.history().is_("exactly-once"))  # :47
-    await s.eventually(  # :48
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > eventually within 2s call desk.agents() has value.a1 + value.a2 + val...
+    await s.eventually(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value")["a1"] + planc.var("value")["a2"] + planc.var("value")["a3"] == planc.status_of(planc.node(mesh, "gate"))["done"],
         ),
         within=2.0,
     )  # fmt: skip
-    taken = await s.call(mesh_2.desk, "agents")  # :49
-    await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)  # :50
+
+    # > let taken = call desk.agents()
+    taken = await s.call(mesh_2.desk, "agents")
+
+    # > expect min(taken.a1, taken.a2, taken.a3) > 20
+    await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)
 
 
-@planc.scenario(  # :53
+# > scenario "a task that fails three times goes to the dead-letter strea...
+@planc.scenario(
     PLAN,
     "a task that fails three times goes to the dead-letter stream with its reason",
     clusters=[mesh],
@@ -103,18 +133,31 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
 async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     s: planc.Scenario,
 ) -> None:
-    id_ = await s.call(mesh_2.desk, "submit", {"do": "fly", "value": "home"})  # :58
-    await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})  # :59
-    await s.eventually(  # :60
+
+    # > let id = call desk.submit({ do: "fly", value: "home" })
+    id_ = await s.call(mesh_2.desk, "submit", {"do": "fly", "value": "home"})
+
+    # > call desk.submit({ do: "echo", value: "hello" })
+    await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
+
+    # > eventually within 10s gate.status == { open: 0, done: 1, dead: 1 }
+    await s.eventually(
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 1, "dead": 1},
         within=10.0,
     )
-    letters = await s.call(mesh_2.desk, "letters")  # :61
-    await s.expect(letters[0]["id"] == id_)  # :62
-    await s.expect(letters[0]["reason"] == "cannot fly home")  # :63
+
+    # > let letters = call desk.letters()
+    letters = await s.call(mesh_2.desk, "letters")
+
+    # > expect letters[0].id == id
+    await s.expect(letters[0]["id"] == id_)
+
+    # > expect letters[0].reason == "cannot fly home"
+    await s.expect(letters[0]["reason"] == "cannot fly home")
 
 
-@planc.scenario(  # :66
+# > scenario "an agent finishes its current task on graceful shutdown" {
+@planc.scenario(
     PLAN,
     "an agent finishes its current task on graceful shutdown",
     clusters=[mesh],
@@ -126,23 +169,21 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
 async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     s: planc.Scenario,
 ) -> None:
-    await s.call(  # :71
-        mesh_2.desk,
-        "submit",
-        {"do": "echo", "value": "slow", "ms": 800},
-    )
-    await s.call(  # :72
-        mesh_2.desk,
-        "submit",
-        {"do": "echo", "value": "slow", "ms": 800},
-    )
-    await s.call(  # :73
-        mesh_2.desk,
-        "submit",
-        {"do": "echo", "value": "slow", "ms": 800},
-    )
-    await s.wait(planc.quantity("300ms"))  # :74
-    await s.do(  # :75
+
+    # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
+
+    # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
+
+    # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
+
+    # > wait 300ms
+    await s.wait(planc.quantity("300ms"))
+
+    # > stop a1, a2, a3
+    await s.do(
         planc.stop(
             planc.group(
                 planc.node(mesh, "a1"),
@@ -151,6 +192,8 @@ async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
             ),
         ),
     )
-    await s.expect(  # :76
+
+    # > expect gate.status == { open: 0, done: 3, dead: 0 }
+    await s.expect(
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 3, "dead": 0},
     )

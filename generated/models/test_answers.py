@@ -4,24 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Every inference request gets a response and is counted" {
+PLAN = planc.plan(
     "Every inference request gets a response and is counted",
     source="plans/models/answers.plan",
     owner="models team",
     tags=["models", "metrics"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(  # :9
+# > cluster farm {
+farm = planc.cluster(
     "farm",
     planc.nodes(3, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
 )
 
-askers = planc.workload(  # :14
+# > workload askers on farm {
+askers = planc.workload(
     "askers",
     on=farm,
     client=models.reader,
@@ -30,7 +33,8 @@ askers = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a worker dies, and its models keep serving" {
+@planc.scenario(
     PLAN,
     "a worker dies, and its models keep serving",
     clusters=[farm],
@@ -41,22 +45,36 @@ askers = planc.workload(  # :14
     user_code=["texts:poem"],
 )
 async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> None:
-    poem = await s.python("texts:poem", 1000)  # :25
-    await s.call(models.library, "store", "poems", poem)  # :26
-    await s.wait_until(  # :27
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > wait until call library.look("poems") has value.copies == 2 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
     )
-    async with s.run(askers, seconds=6.0) as run:  # :28
-        run.at(2.0, planc.crash(planc.node(farm, "w1"), seconds=2.0))  # :29
-        run.at(4.0, planc.crash(planc.node(farm, "w2"), seconds=2.0))  # :30
-    await s.expect(planc.error_rate() == 0.0)  # :32
+
+    # > run askers for 6s {
+    async with s.run(askers, seconds=6.0) as run:
+        # > at 2s crash w1 for 2s
+        run.at(2.0, planc.crash(planc.node(farm, "w1"), seconds=2.0))
+
+        # > at 4s crash w2 for 2s
+        run.at(4.0, planc.crash(planc.node(farm, "w2"), seconds=2.0))
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
 
 
-@planc.scenario(  # :35
+# > scenario "the metrics agree with what the clients observed" {
+@planc.scenario(
     PLAN,
     "the metrics agree with what the clients observed",
     clusters=[farm],
@@ -69,26 +87,44 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
 async def test_the_metrics_agree_with_what_the_clients_observed(
     s: planc.Scenario,
 ) -> None:
-    poem = await s.python("texts:poem", 1000)  # :40
-    await s.call(models.library, "store", "poems", poem)  # :41
-    await s.wait_until(  # :42
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > wait until call library.look("poems") has value.copies == 2 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
     )
-    async with s.run(askers, seconds=4.0) as run:  # :43
-        run.at(1.0, planc.crash(planc.node(farm, "w1"), seconds=1.0))  # :44
-        run.at(3.0, planc.crash(planc.node(farm, "w2"), seconds=1.0))  # :45
-    seen = await s.python("counted:outcomes", planc.history())  # :47
-    await s.expect(planc.both(seen["ok"] > 100, seen["unknown"] == 0))  # :48
-    await s.expect(  # :49
+
+    # > run askers for 4s {
+    async with s.run(askers, seconds=4.0) as run:
+        # > at 1s crash w1 for 1s
+        run.at(1.0, planc.crash(planc.node(farm, "w1"), seconds=1.0))
+
+        # > at 3s crash w2 for 1s
+        run.at(3.0, planc.crash(planc.node(farm, "w2"), seconds=1.0))
+
+    # > let seen = python "counted:outcomes"(history)
+    seen = await s.python("counted:outcomes", planc.history())
+
+    # > expect seen.ok > 100 and seen.unknown == 0
+    await s.expect(planc.both(seen["ok"] > 100, seen["unknown"] == 0))
+
+    # > expect metric(head, "answers_total") == seen.ok
+    await s.expect(
         planc.metric(planc.node(farm, "head"), "answers_total") == seen["ok"],
     )
 
 
-@planc.scenario(  # :52
+# > scenario "settings change under load, and no request is lost" {
+@planc.scenario(
     PLAN,
     "settings change under load, and no request is lost",
     clusters=[farm],
@@ -100,23 +136,38 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
 async def test_settings_change_under_load_and_no_request_is_lost(
     s: planc.Scenario,
 ) -> None:
-    poem = await s.python("texts:poem", 1000)  # :57
-    await s.call(models.library, "store", "poems", poem)  # :58
-    await s.wait_until(  # :59
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > wait until call library.look("poems") has value.copies == 2 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
     )
-    async with s.run(askers, seconds=6.0) as run:  # :60
-        run.at(2.0, planc.do_call(models.library, "configure", {"copies": 3}))  # :61
-        run.at(  # :62
+
+    # > run askers for 6s {
+    async with s.run(askers, seconds=6.0) as run:
+        # > at 2s call library.configure({ copies: 3 })
+        run.at(2.0, planc.do_call(models.library, "configure", {"copies": 3}))
+
+        # > at 4s call library.configure({ copies: 3, patience: 0.5 })
+        run.at(
             4.0,
             planc.do_call(models.library, "configure", {"copies": 3, "patience": 0.5}),
         )
-    await s.expect(planc.error_rate() == 0.0)  # :64
-    await s.expect(  # :65
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > expect call library.look("poems") has value.copies == 3
+    await s.expect(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 3,

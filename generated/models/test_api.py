@@ -4,24 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The API and the web page work for all clients" {
+PLAN = planc.plan(
     "The API and the web page work for all clients",
     source="plans/models/api.plan",
     owner="models team",
     tags=["models", "api"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(  # :9
+# > cluster farm {
+farm = planc.cluster(
     "farm",
     planc.nodes(2, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
 )
 
-settings = planc.let(  # :14
+# > let settings = {
+settings = planc.let(
     "settings",
     {
         "type": "object",
@@ -36,7 +39,8 @@ settings = planc.let(  # :14
 )
 
 
-@planc.scenario(  # :25
+# > scenario "invalid settings are refused with a clear message and chang...
+@planc.scenario(
     PLAN,
     "invalid settings are refused with a clear message and change nothing",
     clusters=[farm],
@@ -47,25 +51,39 @@ settings = planc.let(  # :14
 async def test_invalid_settings_are_refused_with_a_clear_message_and(
     s: planc.Scenario,
 ) -> None:
-    async for trial in s.generated("wanted", 100, like=settings):  # :30
+
+    # > for wanted in 100 values like settings {
+    async for trial in s.generated("wanted", 100, like=settings):
         async with trial as wanted:
-            await s.call(models.library, "configure", wanted)  # :31
-    await s.call(models.library, "configure", {"copies": 1})  # :33
-    async for trial in s.generated("wanted", 200, unlike=settings):  # :34
+            # > call library.configure(wanted)
+            await s.call(models.library, "configure", wanted)
+
+    # > call library.configure({ copies: 1 })
+    await s.call(models.library, "configure", {"copies": 1})
+
+    # > for wanted in 200 values unlike settings {
+    async for trial in s.generated("wanted", 200, unlike=settings):
         async with trial as wanted:
-            reply = await s.http(  # :35
+            # > let reply = http PUT "{url(head, api)}/v2/settings" json wanted
+            reply = await s.http(
                 "PUT",
                 planc.text(planc.url(planc.node(farm, "head"), "api"), "/v2/settings"),
                 json=wanted,
             )
-            await s.expect(reply["status"] == 422)  # :36
-            await s.expect(  # :37
-                planc.matches(reply["json"]["error"], "(?s)^.+: [A-Z]"),
-            )
-            await s.expect(  # :38
+
+            # > expect reply.status == 422
+            await s.expect(reply["status"] == 422)
+
+            # > expect reply.json.error matches "(?s)^.+: [A-Z]"
+            await s.expect(planc.matches(reply["json"]["error"], "(?s)^.+: [A-Z]"))
+
+            # > expect not (reply.text matches "pydantic|Traceback")
+            await s.expect(
                 planc.negate(planc.matches(reply["text"], "pydantic|Traceback")),
             )
-    await s.expect(  # :40
+
+    # > expect call library.settings() has value.copies == 1
+    await s.expect(
         planc.answers(
             planc.do_call(models.library, "settings"),
             planc.var("value")["copies"] == 1,
@@ -73,7 +91,8 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     )
 
 
-@planc.scenario(  # :43
+# > scenario "a v1 client works against the v2 server" {
+@planc.scenario(
     PLAN,
     "a v1 client works against the v2 server",
     clusters=[farm],
@@ -83,22 +102,32 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     user_code=["texts:poem"],
 )
 async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> None:
-    poem = await s.python("texts:poem", 1000)  # :48
-    await s.call(models.library, "store", "poems", poem)  # :49
-    await s.wait_until(  # :50
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > wait until call library.look("poems") has value.copies == 2 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
     )
-    await s.expect(  # :51
+
+    # > expect call old_reader.size("poems") has value == len(poem)
+    await s.expect(
         planc.answers(
             planc.do_call(models.old_reader, "size", "poems"),
             planc.var("value") == planc.len_(poem),
         ),
     )
-    await s.expect(  # :52
+
+    # > expect call old_reader.count("poems", "midnight") has value == 84
+    await s.expect(
         planc.answers(
             planc.do_call(models.old_reader, "count", "poems", "midnight"),
             planc.var("value") == 84,
@@ -106,7 +135,8 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     )
 
 
-@planc.scenario(  # :55
+# > scenario "a user queries a model on its web page" {
+@planc.scenario(
     PLAN,
     "a user queries a model on its web page",
     clusters=[farm],
@@ -117,18 +147,28 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     user_code=["browser:asks", "texts:poem"],
 )
 async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None:
-    poem = await s.python("texts:poem", 1000)  # :61
-    await s.call(models.library, "store", "poems", poem)  # :62
-    await s.wait_until(  # :63
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > wait until call library.look("poems") has value.copies == 2 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
         within=5.0,
     )
-    shown = await s.python(  # :64
+
+    # > let shown = python "browser:asks"(url(head, api), "midnight")
+    shown = await s.python(
         "browser:asks",
         planc.url(planc.node(farm, "head"), "api"),
         "midnight",
     )
-    await s.expect(shown == "midnight: 84 times")  # :65
+
+    # > expect shown == "midnight: 84 times"
+    await s.expect(shown == "midnight: 84 times")

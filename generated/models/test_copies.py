@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Each model keeps two replicas when workers fail" {
+PLAN = planc.plan(
     "Each model keeps two replicas when workers fail",
     source="plans/models/copies.plan",
     owner="models team",
     tags=["models", "replication"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(  # :9
+# > cluster farm {
+farm = planc.cluster(
     "farm",
     planc.nodes(2, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
 )
 
 
-@planc.scenario(  # :14
+# > scenario "a transfer resumes after a crash" {
+@planc.scenario(
     PLAN,
     "a transfer resumes after a crash",
     clusters=[farm],
@@ -33,33 +36,48 @@ farm = planc.cluster(  # :9
     user_code=["texts:poem"],
 )
 async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
-    poem = await s.python("texts:poem", 100000)  # :19
-    await s.do(  # :20
+
+    # > let poem = python "texts:poem"(100000)
+    poem = await s.python("texts:poem", 100000)
+
+    # > limit links of w1, w2 to 2Mbit/s
+    await s.do(
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
             planc.quantity("2Mbit/s"),
         ),
     )
-    await s.do(  # :21
+
+    # > together {
+    await s.do(
         planc.together(
-            planc.do_call(models.library, "store", "raven", poem),  # :22
-            planc.do_wait(1.0),  # :23
+            # > call library.store("raven", poem)
+            planc.do_call(models.library, "store", "raven", poem),
+            # > wait 1s
+            planc.do_wait(1.0),
         ),
     )
-    await s.do(planc.crash(planc.node(farm, "w1"), seconds=1.0))  # :25
-    await s.eventually(  # :26
+
+    # > crash w1 for 1s
+    await s.do(planc.crash(planc.node(farm, "w1"), seconds=1.0))
+
+    # > eventually within 20s call library.look("raven") has value.copies == 2
+    await s.eventually(
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
         within=20.0,
     )
-    await s.expect(  # :27
+
+    # > expect head.status.sent < 2.2 * len(poem)
+    await s.expect(
         planc.status_of(planc.node(farm, "head"))["sent"] < 2.2 * planc.len_(poem),
     )
 
 
-@planc.scenario(  # :30
+# > scenario "a replica is complete again after a power loss" {
+@planc.scenario(
     PLAN,
     "a replica is complete again after a power loss",
     clusters=[farm],
@@ -72,27 +90,42 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
 async def test_a_replica_is_complete_again_after_a_power_loss(
     s: planc.Scenario,
 ) -> None:
-    poem = await s.python("texts:poem", 100000)  # :35
-    model = await s.call(models.library, "store", "raven", poem)  # :36
-    await s.do(  # :37
+
+    # > let poem = python "texts:poem"(100000)
+    poem = await s.python("texts:poem", 100000)
+
+    # > let model = call library.store("raven", poem)
+    model = await s.call(models.library, "store", "raven", poem)
+
+    # > limit links of w1, w2 to 2Mbit/s
+    await s.do(
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
             planc.quantity("2Mbit/s"),
         ),
     )
-    await s.wait(1.0)  # :38
-    await s.do(planc.lose_unsynced(planc.node(farm, "w1"), seconds=1.0))  # :39
-    await s.eventually(  # :40
+
+    # > wait 1s
+    await s.wait(1.0)
+
+    # > lose unsynced writes of w1 for 1s
+    await s.do(planc.lose_unsynced(planc.node(farm, "w1"), seconds=1.0))
+
+    # > eventually within 20s call library.look("raven") has value.copies == 2
+    await s.eventually(
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
         within=20.0,
     )
-    for one in await s.each(  # :41
+
+    # > for one in [w1, w2] {
+    for one in await s.each(
         planc.items([planc.node(farm, "w1"), planc.node(farm, "w2")]),
     ):
-        await s.expect(  # :42
+        # > expect http GET "{url(one, work)}/models/raven" has json.sha256 == mo...
+        await s.expect(
             planc.answers(
                 planc.do_http(
                     "GET",
@@ -103,7 +136,8 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
         )
 
 
-@planc.scenario(  # :46
+# > scenario "models are placed by capacity, and those of a lost worker m...
+@planc.scenario(
     PLAN,
     "models are placed by capacity, and those of a lost worker move to others",
     covers=["mod-placement"],
@@ -115,7 +149,9 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
 async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     s: planc.Scenario,
 ) -> None:
-    farm = await s.cluster(  # :50
+
+    # > cluster farm {
+    farm = await s.cluster(
         "farm",
         planc.nodes(4, models.worker, name="w"),
         planc.nodes(1, models.coordinator, name="head"),
@@ -128,23 +164,37 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
             ],
         },
     )
-    poem = await s.python("texts:poem", 13000)  # :56
-    for name in await s.each(["raven", "lenore", "bells"]):  # :57
-        await s.call(models.library, "store", name, poem)  # :58
-        await s.eventually(  # :59
+
+    # > let poem = python "texts:poem"(13000)
+    poem = await s.python("texts:poem", 13000)
+
+    # > for name in ["raven", "lenore", "bells"] {
+    for name in await s.each(["raven", "lenore", "bells"]):
+        # > call library.store(name, poem)
+        await s.call(models.library, "store", name, poem)
+
+        # > eventually within 5s call library.look(name) has value.copies == 2
+        await s.eventually(
             planc.answers(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,
             ),
             within=5.0,
         )
-    await s.do(planc.crash(planc.node(farm, "w4"), seconds=planc.for_good()))  # :61
-    await s.wait_until(  # :62
+
+    # > crash w4 for good
+    await s.do(planc.crash(planc.node(farm, "w4"), seconds=planc.for_good()))
+
+    # > wait until head.status.alive == 3 within 5s
+    await s.wait_until(
         planc.status_of(planc.node(farm, "head"))["alive"] == 3,
         within=5.0,
     )
-    for name in await s.each(["raven", "lenore", "bells"]):  # :63
-        await s.eventually(  # :64
+
+    # > for name in ["raven", "lenore", "bells"] {
+    for name in await s.each(["raven", "lenore", "bells"]):
+        # > eventually within 10s call library.look(name) has value.copies == 2
+        await s.eventually(
             planc.answers(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Submitted jobs complete without further client action" {
+PLAN = planc.plan(
     "Submitted jobs complete without further client action",
     source="plans/models/jobs.plan",
     owner="models team",
     tags=["models", "jobs"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(  # :9
+# > cluster farm {
+farm = planc.cluster(
     "farm",
     planc.nodes(3, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
 )
 
 
-@planc.scenario(  # :14
+# > scenario "a job resumes after a coordinator crash, and no step runs t...
+@planc.scenario(
     PLAN,
     "a job resumes after a coordinator crash, and no step runs twice",
     clusters=[farm],
@@ -34,36 +37,47 @@ farm = planc.cluster(  # :9
 async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     s: planc.Scenario,
 ) -> None:
-    pass_ = await s.call(models.office, "login", "ann")  # :19
-    job = await s.call(  # :20
+
+    # > let pass = call office.login("ann")
+    pass_ = await s.call(models.office, "login", "ann")
+
+    # > let job = call office.submit(pass, ["fetch", "train", "test", "publis...
+    job = await s.call(
         models.office,
         "submit",
         pass_,
         ["fetch", "train", "test", "publish"],
     )
-    await s.wait_until(  # :21
+
+    # > wait until call office.look(pass, job) has value.done == 1 within 5s
+    await s.wait_until(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["done"] == 1,
         ),
         within=5.0,
     )
-    await s.do(  # :22
-        planc.crash(planc.node(farm, "head"), seconds=planc.quantity("500ms")),
-    )
-    await s.eventually(  # :23
+
+    # > crash head for 500ms
+    await s.do(planc.crash(planc.node(farm, "head"), seconds=planc.quantity("500ms")))
+
+    # > eventually within 10s call office.look(pass, job) has value.state == ...
+    await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
         within=10.0,
     )
-    for one in await s.each(  # :24
+
+    # > for one in [w1, w2, w3] {
+    for one in await s.each(
         planc.items(
             [planc.node(farm, "w1"), planc.node(farm, "w2"), planc.node(farm, "w3")],
         ),
     ):
-        await s.expect(  # :25
+        # > expect http GET "{url(one, work)}/steps" has not (text matches ":[2-9]")
+        await s.expect(
             planc.answers(
                 planc.do_http("GET", planc.text(planc.url(one, "work"), "/steps")),
                 planc.negate(planc.matches(planc.var("text"), ":[2-9]")),
@@ -71,7 +85,8 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
         )
 
 
-@planc.scenario(  # :29
+# > scenario "a user logs in, submits a job, watches it, and returns afte...
+@planc.scenario(
     PLAN,
     "a user logs in, submits a job, watches it, and returns after a crash",
     clusters=[farm],
@@ -84,31 +99,47 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
 async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     s: planc.Scenario,
 ) -> None:
-    poem = await s.python("texts:poem", 1000)  # :34
-    await s.call(models.library, "store", "poems", poem)  # :35
-    pass_ = await s.call(models.office, "login", "ann")  # :36
-    job = await s.call(models.office, "submit", pass_, ["fetch", "train"])  # :37
-    await s.eventually(  # :38
+
+    # > let poem = python "texts:poem"(1000)
+    poem = await s.python("texts:poem", 1000)
+
+    # > call library.store("poems", poem)
+    await s.call(models.library, "store", "poems", poem)
+
+    # > let pass = call office.login("ann")
+    pass_ = await s.call(models.office, "login", "ann")
+
+    # > let job = call office.submit(pass, ["fetch", "train"])
+    job = await s.call(models.office, "submit", pass_, ["fetch", "train"])
+
+    # > eventually within 5s call office.look(pass, job) has value.state == "...
+    await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "running",
         ),
         within=5.0,
     )
-    await s.do(  # :39
+
+    # > crash head, w1 for 500ms
+    await s.do(
         planc.crash(
             planc.group(planc.node(farm, "head"), planc.node(farm, "w1")),
             seconds=planc.quantity("500ms"),
         ),
     )
-    await s.eventually(  # :40
+
+    # > eventually within 10s call office.look(pass, job) has value.state == ...
+    await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
         within=10.0,
     )
-    await s.eventually(  # :41
+
+    # > eventually within 5s call library.answer("poems", "midnight") has val...
+    await s.eventually(
         planc.answers(
             planc.do_call(models.library, "answer", "poems", "midnight"),
             planc.var("value") == 84,

@@ -4,24 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Features are sharded across workers, and few move when a worker...
+PLAN = planc.plan(
     "Features are sharded across workers, and few move when a worker joins",
     source="plans/models/shares.plan",
     owner="models team",
     tags=["models", "shards"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 models = planc.library("systems/models.py")
 
-farm = planc.cluster(  # :9
+# > cluster farm {
+farm = planc.cluster(
     "farm",
     planc.nodes(4, models.worker, name="w"),
     planc.nodes(1, models.coordinator, name="head"),
 )
 
-writers = planc.workload(  # :14
+# > workload writers on farm {
+writers = planc.workload(
     "writers",
     on=farm,
     client=models.features,
@@ -31,7 +34,8 @@ writers = planc.workload(  # :14
     operations=100,
 )
 
-readers = planc.workload(  # :22
+# > workload readers on farm {
+readers = planc.workload(
     "readers",
     on=farm,
     client=models.features,
@@ -42,7 +46,8 @@ readers = planc.workload(  # :22
 )
 
 
-@planc.scenario(  # :30
+# > scenario "by {way}, a fourth worker takes over its share and no more" {
+@planc.scenario(
     PLAN,
     planc.text(
         "by ",
@@ -55,41 +60,49 @@ readers = planc.workload(  # :22
     timeout=60.0,
     units={"most": "ratio"},
 )
-@planc.cases(  # :30
+# ^
+@planc.cases(
     ["way", "most"],
-    [("hash", planc.quantity("40%")), ("range", planc.quantity("25%"))],
+    [
+        ("hash", planc.quantity("40%")),
+        ("range", planc.quantity("25%")),
+    ],
 )
 async def test_by_a_fourth_worker_takes_over_its_share_and_no_more(
     s: planc.Scenario,
     way: planc.Expr,
     most: planc.Expr,
 ) -> None:
-    await s.call(models.library, "configure", planc.record({"shares": way}))  # :39
-    await s.call(  # :40
-        models.library,
-        "join",
-        planc.url(planc.node(farm, "w1"), "work"),
-    )
-    async with s.run(writers):  # :41
+
+    # > call library.configure({ shares: way })
+    await s.call(models.library, "configure", planc.record({"shares": way}))
+
+    # > call library.join(url(w1, work))
+    await s.call(models.library, "join", planc.url(planc.node(farm, "w1"), "work"))
+
+    # > run writers
+    async with s.run(writers):
         pass
-    await s.call(  # :42
-        models.library,
-        "join",
-        planc.url(planc.node(farm, "w2"), "work"),
-    )
-    await s.call(  # :43
-        models.library,
-        "join",
-        planc.url(planc.node(farm, "w3"), "work"),
-    )
-    joined = await s.call(  # :44
+
+    # > call library.join(url(w2, work))
+    await s.call(models.library, "join", planc.url(planc.node(farm, "w2"), "work"))
+
+    # > call library.join(url(w3, work))
+    await s.call(models.library, "join", planc.url(planc.node(farm, "w3"), "work"))
+
+    # > let joined = call library.join(url(w4, work))
+    joined = await s.call(
         models.library,
         "join",
         planc.url(planc.node(farm, "w4"), "work"),
     )
-    await s.expect(  # :45
-        planc.both(joined["moved"] > 0, joined["moved"] <= most * 100),
-    )
-    async with s.run(readers):  # :46
+
+    # > expect joined.moved > 0 and joined.moved <= most * 100
+    await s.expect(planc.both(joined["moved"] > 0, joined["moved"] <= most * 100))
+
+    # > run readers
+    async with s.run(readers):
         pass
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Mosquitto keeps retained messages" {
+PLAN = planc.plan(
     "Mosquitto keeps retained messages",
     source="plans/mosquitto/retained.plan",
     owner="messaging team",
     tags=["queue", "disk"],
     severity="high",
     about="Mosquitto saves after it responds, so a message survives a crash only if there was time to save it.",
-    version=3,
+    version=4,
 )
 
 mosquitto = planc.library("systems/mosquitto.py")
 
-broker = planc.cluster("broker", planc.nodes(1, mosquitto.mosquitto))  # :10
+# > cluster broker {
+broker = planc.cluster(
+    "broker",
+    planc.nodes(1, mosquitto.mosquitto),
+)
 
-sensors = planc.workload(  # :14
+# > workload sensors on broker {
+sensors = planc.workload(
     "sensors",
     on=broker,
     client=mosquitto.retained,
@@ -28,7 +34,8 @@ sensors = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :21
+# > scenario "retained messages survive a reload and a crash" {
+@planc.scenario(
     PLAN,
     "retained messages survive a reload and a crash",
     clusters=[broker],
@@ -40,10 +47,22 @@ sensors = planc.workload(  # :14
 async def test_retained_messages_survive_a_reload_and_a_crash(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(sensors, seconds=4.0) as run:  # :26
-        run.at(2.0, planc.inject("signal", planc.node(broker, "n1"), "HUP"))  # :27
-    async with s.over(1.0) as run:  # :29
-        run.at(planc.quantity("500ms"), planc.crash(planc.node(broker, "n1")))  # :30
-    await s.wait_until(planc.is_ready(planc.node(broker, "n1")), within=5.0)  # :32
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
+
+    # > run sensors for 4s {
+    async with s.run(sensors, seconds=4.0) as run:
+        # > at 2s send HUP to n1
+        run.at(2.0, planc.inject("signal", planc.node(broker, "n1"), "HUP"))
+
+    # > over 1s {
+    async with s.over(1.0) as run:
+        # > at 500ms crash n1
+        run.at(planc.quantity("500ms"), planc.crash(planc.node(broker, "n1")))
+
+    # > wait until ready(n1) within 5s
+    await s.wait_until(planc.is_ready(planc.node(broker, "n1")), within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "JetStream keeps acknowledged messages when its leader is unreac...
+PLAN = planc.plan(
     "JetStream keeps acknowledged messages when its leader is unreachable",
     source="plans/nats/network.plan",
     owner="messaging team",
     tags=["nats", "messages", "network"],
     severity="critical",
     about="The leader is partitioned or paused under load. Clients still reach it and must not get a false acknowledgement.",
-    version=3,
+    version=4,
 )
 
 nats = planc.library("../_planc/nats.py")
 
-bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
+# > cluster bus {
+bus = planc.cluster(
+    "bus",
+    planc.nodes(3, nats.nats),
+)
 
-shop = planc.workload(  # :14
+# > workload shop on bus {
+shop = planc.workload(
     "shop",
     on=bus,
     client=nats.stream,
@@ -28,7 +34,8 @@ shop = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :21
+# > scenario "the leader is cut off from the others" {
+@planc.scenario(
     PLAN,
     "the leader is cut off from the others",
     clusters=[bus],
@@ -40,19 +47,30 @@ shop = planc.workload(  # :14
     user_code=[nats.stream],
 )
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
-    await s.call(nats.stream, "create", on=bus)  # :28
-    async with s.run(shop, seconds=14.0) as run:  # :29
-        run.at(  # :30
-            2.0,
-            planc.partition(planc.leader(bus), planc.others(), seconds=6.0),
-        )
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :33
-    await s.expect(planc.throughput() > 5.0)  # :34
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :35
+
+    # > wait until count(leaders(bus)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+
+    # > call stream.create() on bus
+    await s.call(nats.stream, "create", on=bus)
+
+    # > run shop for 14s {
+    async with s.run(shop, seconds=14.0) as run:
+        # > at 2s partition leader(bus) | others for 6s
+        run.at(2.0, planc.partition(planc.leader(bus), planc.others(), seconds=6.0))
+
+    # > eventually within 15s count(leaders(bus)) == 1
+    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+
+    # > expect throughput > 5/s
+    await s.expect(planc.throughput() > 5.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :38
+# > scenario "the leader is paused and resumes after another is elected" {
+@planc.scenario(
     PLAN,
     "the leader is paused and resumes after another is elected",
     clusters=[bus],
@@ -66,10 +84,23 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
 async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :44
-    await s.call(nats.stream, "create", on=bus)  # :45
-    async with s.run(shop, seconds=14.0) as run:  # :46
-        run.at(2.0, planc.pause(planc.leader(bus), seconds=6.0))  # :47
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :50
-    await s.expect(planc.throughput() > 5.0)  # :51
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :52
+
+    # > wait until count(leaders(bus)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+
+    # > call stream.create() on bus
+    await s.call(nats.stream, "create", on=bus)
+
+    # > run shop for 14s {
+    async with s.run(shop, seconds=14.0) as run:
+        # > at 2s pause leader(bus) for 6s
+        run.at(2.0, planc.pause(planc.leader(bus), seconds=6.0))
+
+    # > eventually within 15s count(leaders(bus)) == 1
+    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+
+    # > expect throughput > 5/s
+    await s.expect(planc.throughput() > 5.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Messages that JetStream acknowledged survive a power loss" {
+PLAN = planc.plan(
     "Messages that JetStream acknowledged survive a power loss",
     source="plans/nats/power.plan",
     owner="messaging team",
     tags=["nats", "messages", "disk"],
     severity="critical",
     about="All three servers lose their unsynced data. Only servers that sync before they acknowledge keep every message.",
-    version=3,
+    version=4,
 )
 
 nats = planc.library("../_planc/nats.py")
 
-bus = planc.cluster("bus", planc.nodes(3, nats.nats))  # :10
+# > cluster bus {
+bus = planc.cluster(
+    "bus",
+    planc.nodes(3, nats.nats),
+)
 
-shop = planc.workload(  # :14
+# > workload shop on bus {
+shop = planc.workload(
     "shop",
     on=bus,
     client=nats.stream,
@@ -28,7 +34,8 @@ shop = planc.workload(  # :14
 )
 
 
-@planc.scenario(  # :21
+# > scenario "all servers lose power at once" {
+@planc.scenario(
     PLAN,
     "all servers lose power at once",
     clusters=[bus],
@@ -40,9 +47,20 @@ shop = planc.workload(  # :14
     user_code=[nats.stream],
 )
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)  # :27
-    await s.call(nats.stream, "create", on=bus)  # :28
-    async with s.run(shop, seconds=8.0) as run:  # :29
-        run.at(3.0, planc.lose_unsynced(bus, seconds=1.0))  # :30
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)  # :33
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :34
+
+    # > wait until count(leaders(bus)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+
+    # > call stream.create() on bus
+    await s.call(nats.stream, "create", on=bus)
+
+    # > run shop for 8s {
+    async with s.run(shop, seconds=8.0) as run:
+        # > at 3s lose unsynced writes of bus for 1s
+        run.at(3.0, planc.lose_unsynced(bus, seconds=1.0))
+
+    # > eventually within 15s count(leaders(bus)) == 1
+    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

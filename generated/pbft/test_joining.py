@@ -4,35 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A late joiner learns the correct state, and a Byzantine one gai...
+PLAN = planc.plan(
     "A late joiner learns the correct state, and a Byzantine one gains nothing",
     source="plans/pbft/joining.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 pbft = planc.library("systems/pbft.py")
 
-ledger = planc.cluster(  # :9
+# > cluster ledger {
+ledger = planc.cluster(
     "ledger",
     planc.nodes(3, pbft.replica),
     planc.nodes(1, pbft.replica, spare=True),
 )
 
-entries = planc.workload(  # :14
+# > workload entries on ledger {
+entries = planc.workload(
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
     think=planc.quantity("100ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :22
+# > scenario "a replica that joins late rejects forged decisions" {
+@planc.scenario(
     PLAN,
     "a replica that joins late rejects forged decisions",
     clusters=[ledger],
@@ -45,18 +52,28 @@ entries = planc.workload(  # :14
 async def test_a_replica_that_joins_late_rejects_forged_decisions(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=2.0):  # :27
+
+    # > run entries for 2s
+    async with s.run(entries, seconds=2.0):
         pass
-    await s.do(planc.lie(planc.node(ledger, "n2")))  # :28
-    await s.do(planc.start(planc.node(ledger, "n4")))  # :29
-    await s.eventually(  # :30
+
+    # > make n2 lie
+    await s.do(planc.lie(planc.node(ledger, "n2")))
+
+    # > start n4
+    await s.do(planc.start(planc.node(ledger, "n4")))
+
+    # > eventually within 5s n4.status.decided == n1.status.decided
+    await s.eventually(
         planc.status_of(
             planc.node(ledger, "n4"),
         )["decided"]
         == planc.status_of(planc.node(ledger, "n1"))["decided"],
         within=5.0,
     )
-    await s.expect(  # :31
+
+    # > expect n4.status.data == n1.status.data
+    await s.expect(
         planc.status_of(
             planc.node(ledger, "n4"),
         )["data"]
@@ -64,7 +81,8 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     )
 
 
-@planc.scenario(  # :34
+# > scenario "a Byzantine late joiner cannot replace the primary or get a...
+@planc.scenario(
     PLAN,
     "a Byzantine late joiner cannot replace the primary or get another replica convicted",
     clusters=[ledger],
@@ -77,16 +95,28 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
 async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :39
-        run.at(  # :40
+
+    # > run entries for 6s {
+    async with s.run(entries, seconds=6.0) as run:
+        # > at 1s {
+        run.at(
             1.0,
-            planc.start(planc.node(ledger, "n4")),  # :41
-            planc.do_wait_until(  # :42
+            # > start n4
+            planc.start(planc.node(ledger, "n4")),
+            # > wait until n4.status.ok within 20s
+            planc.do_wait_until(
                 planc.status_of(planc.node(ledger, "n4"))["ok"],
                 within=20.0,
             ),
-            planc.lie(planc.node(ledger, "n4"), seconds=3.0),  # :43
+            # > make n4 lie for 3s
+            planc.lie(planc.node(ledger, "n4"), seconds=3.0),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :47
-    await s.expect(planc.status_of(planc.node(ledger, "n1"))["term"] == 0)  # :48
-    await s.expect(planc.status_of(planc.node(ledger, "n1"))["culprits"] == [])  # :49
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect n1.status.term == 0
+    await s.expect(planc.status_of(planc.node(ledger, "n1"))["term"] == 0)
+
+    # > expect n1.status.culprits == []
+    await s.expect(planc.status_of(planc.node(ledger, "n1"))["culprits"] == [])

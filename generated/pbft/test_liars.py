@@ -4,43 +4,61 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "PBFT tolerates one Byzantine replica in four and two in seven" {
+PLAN = planc.plan(
     "PBFT tolerates one Byzantine replica in four and two in seven",
     source="plans/pbft/liars.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 pbft = planc.library("systems/pbft.py")
 
-ledger = planc.cluster("ledger", planc.nodes(4, pbft.replica))  # :9
+# > cluster ledger {
+ledger = planc.cluster(
+    "ledger",
+    planc.nodes(4, pbft.replica),
+)
 
-large = planc.cluster("large", planc.nodes(7, pbft.replica))  # :13
+# > cluster large {
+large = planc.cluster(
+    "large",
+    planc.nodes(7, pbft.replica),
+)
 
-entries = planc.workload(  # :17
+# > workload entries on ledger {
+entries = planc.workload(
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
     think=planc.quantity("100ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
-many_entries = planc.workload(  # :25
+# > workload many_entries on large {
+many_entries = planc.workload(
     "many_entries",
     on=large,
     client=pbft.registers_of_seven,
     clients=8,
     think=planc.quantity("200ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :33
+# > scenario "a primary that forges client requests is not followed" {
+@planc.scenario(
     PLAN,
     "a primary that forges client requests is not followed",
     clusters=[ledger],
@@ -53,12 +71,23 @@ many_entries = planc.workload(  # :25
 async def test_a_primary_that_forges_client_requests_is_not_followed(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=5.0) as run:  # :38
-        run.at(1.0, planc.lie(planc.node(ledger, "n1")))  # :39
-    await s.expect(planc.history().is_("linearizable"))  # :42
-    await s.expect(planc.recovery() < 2.0)  # :43
-    await s.expect(planc.leader(ledger)["name"] != "n1")  # :44
-    await s.expect(  # :45
+
+    # > run entries for 5s {
+    async with s.run(entries, seconds=5.0) as run:
+        # > at 1s make n1 lie
+        run.at(1.0, planc.lie(planc.node(ledger, "n1")))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect recovery after each fault < 2s
+    await s.expect(planc.recovery() < 2.0)
+
+    # > expect leader(ledger).name != "n1"
+    await s.expect(planc.leader(ledger)["name"] != "n1")
+
+    # > expect call registers.read("forged") has outcome == "ok" and value ==...
+    await s.expect(
         planc.answers(
             planc.do_call(pbft.registers, "read", "forged"),
             planc.both(planc.var("outcome") == "ok", planc.var("value") == None),
@@ -66,7 +95,8 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
     )
 
 
-@planc.scenario(  # :48
+# > scenario "a request that the primary replays is not executed twice" {
+@planc.scenario(
     PLAN,
     "a request that the primary replays is not executed twice",
     clusters=[ledger],
@@ -79,23 +109,39 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
 async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     s: planc.Scenario,
 ) -> None:
-    await s.call(pbft.registers, "write", "early", "old")  # :53
-    async with s.run(entries, seconds=1.0):  # :54
+
+    # > call registers.write("early", "old")
+    await s.call(pbft.registers, "write", "early", "old")
+
+    # > run entries for 1s
+    async with s.run(entries, seconds=1.0):
         pass
-    await s.call(pbft.registers, "write", "early", "new")  # :55
-    async with s.run(entries, seconds=4.0) as run:  # :56
-        run.at(planc.quantity("500ms"), planc.replay(planc.node(ledger, "n1")))  # :57
-    await s.expect(  # :60
+
+    # > call registers.write("early", "new")
+    await s.call(pbft.registers, "write", "early", "new")
+
+    # > run entries for 4s {
+    async with s.run(entries, seconds=4.0) as run:
+        # > at 500ms make n1 replay
+        run.at(planc.quantity("500ms"), planc.replay(planc.node(ledger, "n1")))
+
+    # > expect call registers.read("early") has value == "new"
+    await s.expect(
         planc.answers(
             planc.do_call(pbft.registers, "read", "early"),
             planc.var("value") == "new",
         ),
     )
-    await s.expect(planc.history().is_("linearizable"))  # :61
-    await s.expect(planc.recovery() < 2.0)  # :62
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect recovery after each fault < 2s
+    await s.expect(planc.recovery() < 2.0)
 
 
-@planc.scenario(  # :65
+# > scenario "two Byzantine replicas of seven break neither agreement nor...
+@planc.scenario(
     PLAN,
     "two Byzantine replicas of seven break neither agreement nor throughput",
     clusters=[large],
@@ -109,20 +155,34 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
 async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(many_entries, seconds=5.0) as run:  # :71
-        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :72
-        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :73
-    await s.expect(planc.history().is_("linearizable"))  # :76
-    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :77
-    contradictions = await s.python(  # :78
+
+    # > run many_entries for 5s {
+    async with s.run(many_entries, seconds=5.0) as run:
+        # > at 1s make n1 equivocate
+        run.at(1.0, planc.equivocate(planc.node(large, "n1")))
+
+        # > at 1s make n3 lie
+        run.at(1.0, planc.lie(planc.node(large, "n3")))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect throughput during faults >= 25/s
+    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)
+
+    # > let contradictions = python "agreement:contradictions"(nodes(large).n...
+    contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
         planc.file(planc.nodes_of(large), "decisions"),
     )
-    await s.expect(contradictions == [])  # :79
+
+    # > expect contradictions == []
+    await s.expect(contradictions == [])
 
 
-@planc.scenario(  # :82
+# > scenario "two equivocating replicas of four break agreement" {
+@planc.scenario(
     PLAN,
     "two equivocating replicas of four break agreement",
     clusters=[ledger],
@@ -135,23 +195,31 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
 async def test_two_equivocating_replicas_of_four_break_agreement(
     s: planc.Scenario,
 ) -> None:
-    await s.do(  # :88
+
+    # > make n1, n2 equivocate
+    await s.do(
         planc.equivocate(
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
     )
-    await s.do(  # :89
-        planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-    )
-    await s.do(  # :90
+
+    # > partition n3 | n4
+    await s.do(planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")))
+
+    # > partition n4 -> n1, n2
+    await s.do(
         planc.partition_one_way(
             planc.node(ledger, "n4"),
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
     )
-    async with s.run(entries, seconds=3.0):  # :91
+
+    # > run entries for 3s
+    async with s.run(entries, seconds=3.0):
         pass
-    contradictions = await s.python(  # :93
+
+    # > let contradictions = python "agreement:contradictions"(["n3", "n4"], ...
+    contradictions = await s.python(
         "agreement:contradictions",
         ["n3", "n4"],
         planc.items(
@@ -161,10 +229,13 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
             ],
         ),
     )
-    await s.expect(contradictions != [])  # :94
+
+    # > expect contradictions != []
+    await s.expect(contradictions != [])
 
 
-@planc.scenario(  # :97
+# > scenario "two replicas of four that send the same false reply deceive...
+@planc.scenario(
     PLAN,
     "two replicas of four that send the same false reply deceive clients",
     clusters=[ledger],
@@ -176,15 +247,21 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
 async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=4.0) as run:  # :101
-        run.at(  # :102
+
+    # > run entries for 4s {
+    async with s.run(entries, seconds=4.0) as run:
+        # > at 1s make n3, n4 lie
+        run.at(
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
         )
-    await s.expect(planc.history().is_not("linearizable"))  # :105
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
 
 
-@planc.scenario(  # :108
+# > scenario "one replica of four that sends false replies has no effect" {
+@planc.scenario(
     PLAN,
     "one replica of four that sends false replies has no effect",
     clusters=[ledger],
@@ -197,15 +274,30 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
 async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :113
-        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :114
-        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :115
-        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :116
-    await s.expect(planc.history().is_("linearizable"))  # :119
-    await s.expect(planc.recovery() < 2.0)  # :120
-    contradictions = await s.python(  # :121
+
+    # > run entries for 6s {
+    async with s.run(entries, seconds=6.0) as run:
+        # > at 1s silence n2 for 1s
+        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))
+
+        # > at 2s make n3 lie for 1s
+        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))
+
+        # > at 3s make n1 equivocate
+        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect recovery after each fault < 2s
+    await s.expect(planc.recovery() < 2.0)
+
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
     )
-    await s.expect(contradictions == [])  # :122
+
+    # > expect contradictions == []
+    await s.expect(contradictions == [])

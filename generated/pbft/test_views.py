@@ -4,31 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A Byzantine primary is replaced, detected and isolated" {
+PLAN = planc.plan(
     "A Byzantine primary is replaced, detected and isolated",
     source="plans/pbft/views.plan",
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 pbft = planc.library("systems/pbft.py")
 
-ledger = planc.cluster("ledger", planc.nodes(4, pbft.replica))  # :9
+# > cluster ledger {
+ledger = planc.cluster(
+    "ledger",
+    planc.nodes(4, pbft.replica),
+)
 
-entries = planc.workload(  # :13
+# > workload entries on ledger {
+entries = planc.workload(
     "entries",
     on=ledger,
     client=pbft.registers,
     clients=4,
     think=planc.quantity("100ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :21
+# > scenario "a primary that falls silent is replaced" {
+@planc.scenario(
     PLAN,
     "a primary that falls silent is replaced",
     clusters=[ledger],
@@ -39,14 +49,24 @@ entries = planc.workload(  # :13
     user_code=[pbft.registers],
 )
 async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> None:
-    async with s.run(entries, seconds=8.0) as run:  # :26
-        run.at(2.0, planc.silence(planc.node(ledger, "n1"), seconds=4.0))  # :27
-    await s.expect(planc.history().is_("linearizable"))  # :30
-    await s.expect(planc.recovery() < 2.0)  # :31
-    await s.expect(planc.leader(ledger)["name"] != "n1")  # :32
+
+    # > run entries for 8s {
+    async with s.run(entries, seconds=8.0) as run:
+        # > at 2s silence n1 for 4s
+        run.at(2.0, planc.silence(planc.node(ledger, "n1"), seconds=4.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect recovery after each fault < 2s
+    await s.expect(planc.recovery() < 2.0)
+
+    # > expect leader(ledger).name != "n1"
+    await s.expect(planc.leader(ledger)["name"] != "n1")
 
 
-@planc.scenario(  # :35
+# > scenario "an equivocating primary is convicted by its own votes" {
+@planc.scenario(
     PLAN,
     "an equivocating primary is convicted by its own votes",
     clusters=[ledger],
@@ -59,36 +79,54 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
 async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=8.0) as run:  # :40
-        run.at(2.0, planc.equivocate(planc.node(ledger, "n1")))  # :41
-        run.at(5.0, planc.do_mark("isolated"))  # :42
-        run.at(planc.quantity("7500ms"), planc.do_mark("end"))  # :43
-    await s.expect(  # :46
-        planc.status_of(planc.node(ledger, "n2"))["culprits"] == ["n1"],
-    )
-    await s.expect(  # :47
-        planc.status_of(planc.node(ledger, "n3"))["culprits"] == ["n1"],
-    )
-    await s.expect(  # :48
-        planc.status_of(planc.node(ledger, "n4"))["culprits"] == ["n1"],
-    )
-    await s.expect(planc.leader(ledger)["name"] != "n1")  # :49
-    await s.expect(planc.history().is_("linearizable"))  # :50
-    await s.expect(  # :51
+
+    # > run entries for 8s {
+    async with s.run(entries, seconds=8.0) as run:
+        # > at 2s make n1 equivocate
+        run.at(2.0, planc.equivocate(planc.node(ledger, "n1")))
+
+        # > at 5s mark "isolated"
+        run.at(5.0, planc.do_mark("isolated"))
+
+        # > at 7500ms mark "end"
+        run.at(planc.quantity("7500ms"), planc.do_mark("end"))
+
+    # > expect n2.status.culprits == ["n1"]
+    await s.expect(planc.status_of(planc.node(ledger, "n2"))["culprits"] == ["n1"])
+
+    # > expect n3.status.culprits == ["n1"]
+    await s.expect(planc.status_of(planc.node(ledger, "n3"))["culprits"] == ["n1"])
+
+    # > expect n4.status.culprits == ["n1"]
+    await s.expect(planc.status_of(planc.node(ledger, "n4"))["culprits"] == ["n1"])
+
+    # > expect leader(ledger).name != "n1"
+    await s.expect(planc.leader(ledger)["name"] != "n1")
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability between "isolated" and "end" >= 99%
+    await s.expect(
         planc.availability(
             window=planc.between_marks("isolated", "end"),
         )
         >= planc.quantity("99%"),
     )
-    contradictions = await s.python(  # :52
+
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
     )
-    await s.expect(contradictions == [])  # :53
+
+    # > expect contradictions == []
+    await s.expect(contradictions == [])
 
 
-@planc.scenario(  # :56
+# > scenario "with a Byzantine replica, neither side of a partition decid...
+@planc.scenario(
     PLAN,
     "with a Byzantine replica, neither side of a partition decides alone",
     clusters=[ledger],
@@ -101,9 +139,14 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
 async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=12.0) as run:  # :61
-        run.do(planc.lie(planc.node(ledger, "n2")))  # :62
-        run.at(  # :63
+
+    # > run entries for 12s {
+    async with s.run(entries, seconds=12.0) as run:
+        # > make n2 lie
+        run.do(planc.lie(planc.node(ledger, "n2")))
+
+        # > at 1s partition n1, n2 | n3, n4 for 3s
+        run.at(
             1.0,
             planc.partition(
                 planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
@@ -111,21 +154,29 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
                 seconds=3.0,
             ),
         )
-        run.at(  # :64
-            6.0,
-            planc.partition(planc.leader(ledger), planc.others(), seconds=2.0),
-        )
-    await s.expect(planc.history().is_("linearizable"))  # :67
-    await s.expect(planc.recovery() < 5.0)  # :68
-    contradictions = await s.python(  # :69
+
+        # > at 6s partition leader(ledger) | others for 2s
+        run.at(6.0, planc.partition(planc.leader(ledger), planc.others(), seconds=2.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect recovery after each fault < 5s
+    await s.expect(planc.recovery() < 5.0)
+
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
     )
-    await s.expect(contradictions == [])  # :70
+
+    # > expect contradictions == []
+    await s.expect(contradictions == [])
 
 
-@planc.scenario(  # :75
+# > scenario "a decision that only the old primary knows survives the vie...
+@planc.scenario(
     PLAN,
     "a decision that only the old primary knows survives the view change",
     covers=["byz-partition"],
@@ -137,12 +188,16 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
 async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     s: planc.Scenario,
 ) -> None:
-    ledger = await s.cluster(  # :79
+
+    # > cluster ledger {
+    ledger = await s.cluster(
         "ledger",
         planc.nodes(4, pbft.replica),
         set={"patience": planc.quantity("1500ms")},
     )
-    await s.do(  # :84
+
+    # > slow links n1 -> n2, n3, n4 by 400ms
+    await s.do(
         planc.slow(
             planc.links_to(
                 planc.node(ledger, "n1"),
@@ -155,7 +210,9 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
             planc.quantity("400ms"),
         ),
     )
-    await s.do(  # :85
+
+    # > slow links between n2 and n3, n4 by 400ms
+    await s.do(
         planc.slow(
             planc.links_between(
                 planc.node(ledger, "n2"),
@@ -164,28 +221,37 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
             planc.quantity("400ms"),
         ),
     )
-    await s.do(  # :86
+
+    # > slow links between n3 and n4 by 400ms
+    await s.do(
         planc.slow(
             planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
             planc.quantity("400ms"),
         ),
     )
-    async with s.run(entries, seconds=7.0) as run:  # :87
-        run.at(  # :88
+
+    # > run entries for 7s {
+    async with s.run(entries, seconds=7.0) as run:
+        # > at 0s {
+        run.at(
             0.0,
-            planc.do_wait_until(  # :89
+            # > wait until n1.status.decided == 1 within 3s
+            planc.do_wait_until(
                 planc.status_of(planc.node(ledger, "n1"))["decided"] == 1,
                 within=3.0,
             ),
-            planc.partition(  # :90
+            # > partition n1 | n2 | n3 | n4 for 700ms
+            planc.partition(
                 planc.node(ledger, "n1"),
                 planc.node(ledger, "n2"),
                 planc.node(ledger, "n3"),
                 planc.node(ledger, "n4"),
                 seconds=planc.quantity("700ms"),
             ),
-            planc.do_wait(planc.quantity("700ms")),  # :91
-            planc.partition(  # :92
+            # > wait 700ms
+            planc.do_wait(planc.quantity("700ms")),
+            # > partition n1 | n2, n3, n4 for 4s
+            planc.partition(
                 planc.node(ledger, "n1"),
                 planc.group(
                     planc.node(ledger, "n2"),
@@ -195,13 +261,23 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
                 seconds=4.0,
             ),
         )
-    await s.do(planc.heal())  # :95
-    async with s.run(entries, seconds=3.0):  # :96
+
+    # > heal all
+    await s.do(planc.heal())
+
+    # > run entries for 3s
+    async with s.run(entries, seconds=3.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :98
-    contradictions = await s.python(  # :99
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
     )
-    await s.expect(contradictions == [])  # :100
+
+    # > expect contradictions == []
+    await s.expect(contradictions == [])

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Messages between two peers" {
+PLAN = planc.plan(
     "Messages between two peers",
     source="plans/peers/peers.plan",
     owner="p2p team",
     tags=["p2p", "messages"],
     severity="high",
     about="Small peers send directly to each other over high-latency, low-bandwidth and flapping links.",
-    version=3,
+    version=4,
 )
 
 peers = planc.library("systems/peers.py")
 
-friends = planc.cluster(  # :10
+# > cluster friends {
+friends = planc.cluster(
     "friends",
     planc.nodes(3, peers.peer),
     links=planc.links(planc.quantity("5ms"), jitter=planc.quantity("1ms")),
 )
 
-writers = planc.workload(  # :15
+# > workload writers on friends {
+writers = planc.workload(
     "writers",
     on=friends,
     client=peers.letters,
@@ -32,7 +35,8 @@ writers = planc.workload(  # :15
     nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
 )
 
-rare = planc.workload(  # :23
+# > workload rare on friends {
+rare = planc.workload(
     "rare",
     on=friends,
     client=peers.letters,
@@ -42,7 +46,8 @@ rare = planc.workload(  # :23
     nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
 )
 
-reader = planc.workload(  # :31
+# > workload reader on friends {
+reader = planc.workload(
     "reader",
     on=friends,
     client=peers.letters,
@@ -51,7 +56,8 @@ reader = planc.workload(  # :31
     nodes=planc.node(friends, "n2"),
 )
 
-parcels = planc.workload(  # :38
+# > workload parcels on friends {
+parcels = planc.workload(
     "parcels",
     on=friends,
     client=peers.letters,
@@ -62,7 +68,8 @@ parcels = planc.workload(  # :38
 )
 
 
-@planc.scenario(  # :46
+# > scenario "a message arrives once, and in order" {
+@planc.scenario(
     PLAN,
     "a message arrives once, and in order",
     clusters=[friends],
@@ -72,21 +79,30 @@ parcels = planc.workload(  # :38
     needs=["cut", "partition", "slow"],
 )
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
-    await s.do(  # :51
+
+    # > slow links n2 -> n1 by 100ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(friends, "n2"), planc.node(friends, "n1")),
             planc.quantity("100ms"),
         ),
     )
-    async with s.run(writers, reader, seconds=12.0) as run:  # :52
-        run.at(  # :53
+
+    # > run writers, reader for 12s {
+    async with s.run(writers, reader, seconds=12.0) as run:
+        # > at 1s {
+        run.at(
             1.0,
-            planc.repeat_every(  # :54
+            # > repeat every 200ms..500ms {
+            planc.repeat_every(
                 planc.between(planc.quantity("200ms"), planc.quantity("500ms")),
-                planc.cut(planc.node(friends, "n1")),  # :55
+                # > cut connections of n1
+                planc.cut(planc.node(friends, "n1")),
             ),
         )
-        run.at(  # :58
+
+        # > at 5s partition n1 | n2 for 4s
+        run.at(
             5.0,
             planc.partition(
                 planc.node(friends, "n1"),
@@ -94,13 +110,20 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
                 seconds=4.0,
             ),
         )
-    async with s.run(reader, seconds=8.0):  # :60
+
+    # > run reader for 8s
+    async with s.run(reader, seconds=8.0):
         pass
-    await s.expect(planc.history().is_("exactly-once"))  # :62
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :63
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is ordered-per-sender
+    await s.expect(planc.history().is_("ordered-per-sender"))
 
 
-@planc.scenario(  # :66
+# > scenario "a message of {size} arrives intact" for size in [1KiB, 64Ki...
+@planc.scenario(
     PLAN,
     planc.text(
         "a message of ",
@@ -114,7 +137,8 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     units={"size": "bytes"},
     user_code=["payloads:letters"],
 )
-@planc.for_values(  # :66
+# ^
+@planc.for_values(
     "size",
     [
         planc.quantity("1KiB"),
@@ -124,21 +148,28 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     ],
 )
 async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) -> None:
-    sent = await s.python("payloads:letters", size)  # :71
-    await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))  # :72
-    await s.wait_until(  # :73
+
+    # > let sent = python "payloads:letters"(size)
+    sent = await s.python("payloads:letters", size)
+
+    # > call letters.send(sent) on n1
+    await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))
+
+    # > wait until n2.status.waiting == 1 within 30s
+    await s.wait_until(
         planc.status_of(planc.node(friends, "n2"))["waiting"] == 1,
         within=30.0,
     )
-    arrived = await s.call(  # :74
-        peers.letters,
-        "receive",
-        on=planc.node(friends, "n2"),
-    )
-    await s.expect(arrived == sent)  # :75
+
+    # > let arrived = call letters.receive() on n2
+    arrived = await s.call(peers.letters, "receive", on=planc.node(friends, "n2"))
+
+    # > expect arrived == sent
+    await s.expect(arrived == sent)
 
 
-@planc.scenario(  # :78
+# > scenario "messages arrive over links of 200 ms" {
+@planc.scenario(
     PLAN,
     "messages arrive over links of 200 ms",
     clusters=[friends],
@@ -148,17 +179,30 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     needs=["slow"],
 )
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
-    await s.do(planc.slow(planc.links_of(friends), planc.quantity("200ms")))  # :83
-    async with s.run(rare, reader, seconds=20.0):  # :84
+
+    # > slow links of friends by 200ms
+    await s.do(planc.slow(planc.links_of(friends), planc.quantity("200ms")))
+
+    # > run rare, reader for 20s
+    async with s.run(rare, reader, seconds=20.0):
         pass
-    async with s.run(reader, seconds=5.0):  # :85
+
+    # > run reader for 5s
+    async with s.run(reader, seconds=5.0):
         pass
-    await s.expect(planc.history().is_("exactly-once"))  # :87
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :88
-    await s.expect(planc.latency("p95", of="send", on=rare) < 1.0)  # :89
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is ordered-per-sender
+    await s.expect(planc.history().is_("ordered-per-sender"))
+
+    # > expect p95 latency of send on rare < 1s
+    await s.expect(planc.latency("p95", of="send", on=rare) < 1.0)
 
 
-@planc.scenario(  # :92
+# > scenario "a link of 1 Mbit/s is fully used" {
+@planc.scenario(
     PLAN,
     "a link of 1 Mbit/s is fully used",
     clusters=[friends],
@@ -168,19 +212,31 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     needs=["limit"],
 )
 async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
-    await s.do(  # :97
+
+    # > limit links between n1 and n2 to 1Mbit/s
+    await s.do(
         planc.limit(
             planc.links_between(planc.node(friends, "n1"), planc.node(friends, "n2")),
             planc.quantity("1Mbit/s"),
         ),
     )
-    async with s.run(parcels):  # :98
+
+    # > run parcels
+    async with s.run(parcels):
         pass
-    s.mark("begin")  # :99
-    async with s.run(reader, seconds=8.0):  # :100
+
+    # > mark "begin"
+    s.mark("begin")
+
+    # > run reader for 8s
+    async with s.run(reader, seconds=8.0):
         pass
-    s.mark("end")  # :101
-    await s.expect(  # :103
+
+    # > mark "end"
+    s.mark("end")
+
+    # > expect throughput in bytes of receive between "begin" and "end" withi...
+    await s.expect(
         planc.near(
             planc.throughput_in_bytes(
                 of="receive",
@@ -192,7 +248,8 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     )
 
 
-@planc.scenario(  # :106
+# > scenario "messages arrive over links that flap every second" {
+@planc.scenario(
     PLAN,
     "messages arrive over links that flap every second",
     clusters=[friends],
@@ -204,8 +261,11 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
 async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(writers, reader, seconds=15.0) as run:  # :111
-        run.at(  # :112
+
+    # > run writers, reader for 15s {
+    async with s.run(writers, reader, seconds=15.0) as run:
+        # > at 1s flap links between n1, n3 and n2 every 1s for 12s
+        run.at(
             1.0,
             planc.flap(
                 planc.links_between(
@@ -216,7 +276,13 @@ async def test_messages_arrive_over_links_that_flap_every_second(
                 seconds=12.0,
             ),
         )
-    async with s.run(reader, seconds=8.0):  # :114
+
+    # > run reader for 8s
+    async with s.run(reader, seconds=8.0):
         pass
-    await s.expect(planc.history().is_("exactly-once"))  # :116
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :117
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is ordered-per-sender
+    await s.expect(planc.history().is_("ordered-per-sender"))

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Sessions, jobs and chat rooms of a web application" {
+PLAN = planc.plan(
     "Sessions, jobs and chat rooms of a web application",
     source="plans/portal/portal.plan",
     owner="web team",
     tags=["portal"],
     severity="high",
     about="Uses cookies, forms, flows, server-sent events and WebSocket over TLS.",
-    version=3,
+    version=4,
 )
 
 portal = planc.library("systems/portal.py")
 
-site = planc.cluster("site", planc.nodes(1, portal.portal))  # :10
+# > cluster site {
+site = planc.cluster(
+    "site",
+    planc.nodes(1, portal.portal),
+)
 
-conversions = planc.workload(  # :14
+# > workload conversions on site {
+conversions = planc.workload(
     "conversions",
     on=site,
     client=portal.browser,
@@ -27,7 +33,8 @@ conversions = planc.workload(  # :14
     mix={"convert": 1.0},
 )
 
-posts = planc.workload(  # :21
+# > workload posts on site {
+posts = planc.workload(
     "posts",
     on=site,
     client=portal.rooms,
@@ -37,7 +44,8 @@ posts = planc.workload(  # :21
     subscribers=[planc.subscribers(2, portal.events, "feed")],
 )
 
-chat = planc.workload(  # :29
+# > workload chat on site {
+chat = planc.workload(
     "chat",
     on=site,
     client=portal.sockets,
@@ -49,7 +57,8 @@ chat = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :37
+# > scenario "each user gets the conversion of their own upload" {
+@planc.scenario(
     PLAN,
     "each user gets the conversion of their own upload",
     clusters=[site],
@@ -58,26 +67,39 @@ chat = planc.workload(  # :29
 async def test_each_user_gets_the_conversion_of_their_own_upload(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(conversions, seconds=3.0):  # :40
+
+    # > run conversions for 3s
+    async with s.run(conversions, seconds=3.0):
         pass
-    await s.expect(planc.availability() == planc.quantity("100%"))  # :42
-    await s.expect(planc.latency("max", of="convert") < 3.0)  # :43
+
+    # > expect availability == 100%
+    await s.expect(planc.availability() == planc.quantity("100%"))
+
+    # > expect max latency of convert < 3s
+    await s.expect(planc.latency("max", of="convert") < 3.0)
 
 
-@planc.scenario(  # :46
+# > scenario "a session belongs to the host that logged in" {
+@planc.scenario(
     PLAN,
     "a session belongs to the host that logged in",
     clusters=[site],
 )
 async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -> None:
-    await s.call(portal.browser, "login", "alice", origin="laptop")  # :49
-    await s.expect(  # :50
+
+    # > call browser.login("alice") from "laptop"
+    await s.call(portal.browser, "login", "alice", origin="laptop")
+
+    # > expect call browser.me() from "laptop" has value == "alice"
+    await s.expect(
         planc.answers(
             planc.do_call(portal.browser, "me", origin="laptop"),
             planc.var("value") == "alice",
         ),
     )
-    await s.expect(  # :51
+
+    # > expect call browser.me() from "phone" has code == 401
+    await s.expect(
         planc.answers(
             planc.do_call(portal.browser, "me", origin="phone"),
             planc.var("code") == 401,
@@ -85,7 +107,8 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     )
 
 
-@planc.scenario(  # :54
+# > scenario "event streams resume after a crash" {
+@planc.scenario(
     PLAN,
     "event streams resume after a crash",
     clusters=[site],
@@ -93,27 +116,45 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     needs=["crash"],
 )
 async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
-    async with s.run(posts, seconds=8.0) as run:  # :57
-        run.at(  # :58
+
+    # > run posts for 8s {
+    async with s.run(posts, seconds=8.0) as run:
+        # > at 2s crash n1 for 500ms
+        run.at(
             2.0,
             planc.crash(planc.node(site, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("exactly-once"))  # :61
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :62
-    await s.expect(  # :63
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is ordered-per-sender
+    await s.expect(planc.history().is_("ordered-per-sender"))
+
+    # > expect max delivery latency before faults < 5s
+    await s.expect(
         planc.measure("delivery latency", "max", window=planc.before_faults()) < 5.0,
     )
 
 
-@planc.scenario(  # :66
+# > scenario "sockets resume where they left off" {
+@planc.scenario(
     PLAN,
     "sockets resume where they left off",
     clusters=[site],
     catches=["repeated_on_resume"],
 )
 async def test_sockets_resume_where_they_left_off(s: planc.Scenario) -> None:
-    async with s.run(chat, seconds=5.0):  # :69
+
+    # > run chat for 5s
+    async with s.run(chat, seconds=5.0):
         pass
-    await s.expect(planc.history().is_("exactly-once"))  # :71
-    await s.expect(planc.history().is_("watch-complete"))  # :72
-    await s.expect(planc.measure("delivery latency", "p99") < 2.0)  # :73
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is watch-complete
+    await s.expect(planc.history().is_("watch-complete"))
+
+    # > expect p99 delivery latency < 2s
+    await s.expect(planc.measure("delivery latency", "p99") < 2.0)

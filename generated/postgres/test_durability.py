@@ -4,41 +4,55 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "PostgreSQL keeps acknowledged writes" {
+PLAN = planc.plan(
     "PostgreSQL keeps acknowledged writes",
     source="plans/postgres/durability.plan",
     tags=["postgres", "disk"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :8
+# > cluster db {
+db = planc.cluster(
+    "db",
+    planc.nodes(1, postgres.postgres),
+)
 
-traffic = planc.workload(  # :12
+# > workload traffic on db {
+traffic = planc.workload(
     "traffic",
     on=db,
     client=postgres.registers,
     clients=6,
     rate=200.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
-documents = planc.workload(  # :20
+# > workload documents on db {
+documents = planc.workload(
     "documents",
     on=db,
     client=postgres.registers,
     clients=6,
     rate=200.0,
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(20, "uniform"),
     values=planc.sized(planc.quantity("4KiB"), planc.quantity("8KiB")),
 )
 
 
-@planc.scenario(  # :28
+# > scenario "writes survive a crash and a power loss" {
+@planc.scenario(
     PLAN,
     "writes survive a crash and a power loss",
     clusters=[db],
@@ -49,20 +63,27 @@ documents = planc.workload(  # :20
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=8.0) as run:  # :33
-        run.at(  # :34
-            2.0,
-            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
-        )
-        run.at(  # :35
+
+    # > run traffic for 8s {
+    async with s.run(traffic, seconds=8.0) as run:
+        # > at 2s crash n1 for 500ms
+        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
+
+        # > at 5s lose unsynced writes of n1 for 500ms
+        run.at(
             5.0,
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :38
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :39
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :42
+# > scenario "a full disk refuses writes, and a later power loss drops no...
+@planc.scenario(
     PLAN,
     "a full disk refuses writes, and a later power loss drops no acknowledged write",
     clusters=[db],
@@ -75,11 +96,20 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
 async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(documents, seconds=6.0) as run:  # :47
-        run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))  # :48
-        run.at(  # :49
+
+    # > run documents for 6s {
+    async with s.run(documents, seconds=6.0) as run:
+        # > at 2s fill disk of n1 for 1s
+        run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))
+
+        # > at 4s lose unsynced writes of n1 for 500ms
+        run.at(
             4.0,
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :52
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :53
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,46 +4,61 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The primary is lost, and its standby takes over" {
+PLAN = planc.plan(
     "The primary is lost, and its standby takes over",
     source="plans/postgres/failover.plan",
     tags=["postgres", "failover"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-synchronous = planc.cluster(  # :8
+# > cluster synchronous {
+synchronous = planc.cluster(
     "synchronous",
     planc.nodes(2, postgres.postgres),
     set={"synchronous_standby_names": "*"},
 )
 
-asynchronous = planc.cluster("asynchronous", planc.nodes(2, postgres.postgres))  # :13
+# > cluster asynchronous {
+asynchronous = planc.cluster(
+    "asynchronous",
+    planc.nodes(2, postgres.postgres),
+)
 
-traffic = planc.workload(  # :17
+# > workload traffic on synchronous {
+traffic = planc.workload(
     "traffic",
     on=synchronous,
     client=postgres.registers,
     clients=6,
     rate=100.0,
-    mix={"read": 0.3, "write": 0.7},
+    mix={
+        "read": 0.3,
+        "write": 0.7,
+    },
     keys=planc.keys(200, "uniform"),
 )
 
-hasty_traffic = planc.workload(  # :25
+# > workload hasty_traffic on asynchronous {
+hasty_traffic = planc.workload(
     "hasty_traffic",
     on=asynchronous,
     client=postgres.registers,
     clients=6,
     rate=100.0,
-    mix={"read": 0.3, "write": 0.7},
+    mix={
+        "read": 0.3,
+        "write": 0.7,
+    },
     keys=planc.keys(200, "uniform"),
 )
 
 
-@planc.scenario(  # :33
+# > scenario "a synchronous standby has every acknowledged write" {
+@planc.scenario(
     PLAN,
     "a synchronous standby has every acknowledged write",
     clusters=[synchronous],
@@ -56,8 +71,11 @@ hasty_traffic = planc.workload(  # :25
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=8.0) as run:  # :38
-        run.at(  # :39
+
+    # > run traffic for 8s {
+    async with s.run(traffic, seconds=8.0) as run:
+        # > at 2s partition n1 | n2 for 3s
+        run.at(
             2.0,
             planc.partition(
                 planc.node(synchronous, "n1"),
@@ -65,16 +83,25 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
                 seconds=3.0,
             ),
         )
-        run.at(3.0, planc.crash(planc.node(synchronous, "n1")))  # :40
-        run.at(  # :41
+
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(synchronous, "n1")))
+
+        # > at 4s call admin.promote() on n2
+        run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(synchronous, "n2")),
         )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :44
-    await s.expect(planc.history().is_("linearizable"))  # :45
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :48
+# > scenario "an asynchronous standby loses acknowledged writes" {
+@planc.scenario(
     PLAN,
     "an asynchronous standby loses acknowledged writes",
     clusters=[asynchronous],
@@ -86,8 +113,11 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
 async def test_an_asynchronous_standby_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(hasty_traffic, seconds=8.0) as run:  # :52
-        run.at(  # :53
+
+    # > run hasty_traffic for 8s {
+    async with s.run(hasty_traffic, seconds=8.0) as run:
+        # > at 2s partition n1 | n2 for 3s
+        run.at(
             2.0,
             planc.partition(
                 planc.node(asynchronous, "n1"),
@@ -95,9 +125,15 @@ async def test_an_asynchronous_standby_loses_acknowledged_writes(
                 seconds=3.0,
             ),
         )
-        run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))  # :54
-        run.at(  # :55
+
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))
+
+        # > at 4s call admin.promote() on n2
+        run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(asynchronous, "n2")),
         )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :58
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())

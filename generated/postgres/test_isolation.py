@@ -4,50 +4,66 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "PostgreSQL isolates transactions at the configured level"
+PLAN = planc.plan(
     "PostgreSQL isolates transactions at the configured level",
     source="plans/postgres/isolation.plan",
     severity="medium",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-committed = planc.cluster("committed", planc.nodes(1, postgres.postgres))  # :5
+# > cluster committed {
+committed = planc.cluster(
+    "committed",
+    planc.nodes(1, postgres.postgres),
+)
 
-snapshots = planc.cluster(  # :9
+# > cluster snapshots {
+snapshots = planc.cluster(
     "snapshots",
     planc.nodes(1, postgres.postgres),
     set={"isolation": "repeatable read"},
 )
 
-serial = planc.cluster(  # :14
+# > cluster serial {
+serial = planc.cluster(
     "serial",
     planc.nodes(1, postgres.postgres),
     set={"isolation": "serializable"},
 )
 
-careless = planc.workload(  # :19
+# > workload careless on committed {
+careless = planc.workload(
     "careless",
     on=committed,
     client=postgres.counters,
     clients=6,
-    mix={"increment": 0.7, "read": 0.3},
+    mix={
+        "increment": 0.7,
+        "read": 0.3,
+    },
     keys=planc.keys(2, "uniform"),
     operations=600,
 )
 
-guarded = planc.workload(  # :27
+# > workload guarded on snapshots {
+guarded = planc.workload(
     "guarded",
     on=snapshots,
     client=postgres.counters,
     clients=6,
-    mix={"increment": 0.7, "read": 0.3},
+    mix={
+        "increment": 0.7,
+        "read": 0.3,
+    },
     keys=planc.keys(2, "uniform"),
     operations=600,
 )
 
-loosely = planc.workload(  # :35
+# > workload loosely on snapshots {
+loosely = planc.workload(
     "loosely",
     on=snapshots,
     client=postgres.lists,
@@ -57,7 +73,8 @@ loosely = planc.workload(  # :35
     operations=1500,
 )
 
-strictly = planc.workload(  # :43
+# > workload strictly on serial {
+strictly = planc.workload(
     "strictly",
     on=serial,
     client=postgres.lists,
@@ -68,19 +85,25 @@ strictly = planc.workload(  # :43
 )
 
 
-@planc.scenario(  # :51
+# > scenario "read committed loses updates" {
+@planc.scenario(
     PLAN,
     "read committed loses updates",
     clusters=[committed],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
-    async with s.run(careless):  # :53
+
+    # > run careless
+    async with s.run(careless):
         pass
-    await s.expect(planc.history().is_not("counter-total"))  # :54
+
+    # > expect history is not counter-total
+    await s.expect(planc.history().is_not("counter-total"))
 
 
-@planc.scenario(  # :57
+# > scenario "repeatable read loses no update" {
+@planc.scenario(
     PLAN,
     "repeatable read loses no update",
     clusters=[snapshots],
@@ -88,25 +111,37 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
-    async with s.run(guarded):  # :59
+
+    # > run guarded
+    async with s.run(guarded):
         pass
-    await s.expect(planc.history().is_("counter-total"))  # :60
+
+    # > expect history is counter-total
+    await s.expect(planc.history().is_("counter-total"))
 
 
-@planc.scenario(  # :63
+# > scenario "repeatable read allows write skew" {
+@planc.scenario(
     PLAN,
     "repeatable read allows write skew",
     clusters=[snapshots],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
-    async with s.run(loosely):  # :65
+
+    # > run loosely
+    async with s.run(loosely):
         pass
-    await s.expect(planc.history().is_("snapshot-isolated"))  # :66
-    await s.expect(planc.history().is_not("serializable"))  # :67
+
+    # > expect history is snapshot-isolated
+    await s.expect(planc.history().is_("snapshot-isolated"))
+
+    # > expect history is not serializable
+    await s.expect(planc.history().is_not("serializable"))
 
 
-@planc.scenario(  # :70
+# > scenario "serializable is serializable" {
+@planc.scenario(
     PLAN,
     "serializable is serializable",
     clusters=[serial],
@@ -114,6 +149,10 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
-    async with s.run(strictly):  # :72
+
+    # > run strictly
+    async with s.run(strictly):
         pass
-    await s.expect(planc.history().is_("serializable"))  # :73
+
+    # > expect history is serializable
+    await s.expect(planc.history().is_("serializable"))

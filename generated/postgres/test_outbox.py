@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Orders in PostgreSQL reach their shipments" {
+PLAN = planc.plan(
     "Orders in PostgreSQL reach their shipments",
     source="plans/postgres/outbox.plan",
     owner="database team",
     tags=["postgres", "orders"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-shop = planc.client(  # :9
+# > client shop over sql "psycopg" on port sql {
+shop = planc.client(
     "shop",
     over="sql",
     python="psycopg:connect",
@@ -63,15 +65,18 @@ shop = planc.client(  # :9
     },
 )
 
-db = planc.cluster(  # :22
+# > cluster db {
+db = planc.cluster(
     "db",
     planc.nodes(1, postgres.postgres),
     after_ready=lambda node: planc.sequence(
-        planc.do_call(shop, "create", on=node),  # :25
+        # > call shop.create() on node
+        planc.do_call(shop, "create", on=node),
     ),
 )
 
-buyers = planc.workload(  # :29
+# > workload buyers on db {
+buyers = planc.workload(
     "buyers",
     on=db,
     client=shop,
@@ -81,7 +86,8 @@ buyers = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :36
+# > scenario "every order is shipped once across a crash" {
+@planc.scenario(
     PLAN,
     "every order is shipped once across a crash",
     clusters=[db],
@@ -91,13 +97,20 @@ buyers = planc.workload(  # :29
     user_code=[postgres.counters, postgres.lists, postgres.registers, shop],
 )
 async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> None:
-    async with s.run(buyers, seconds=4.0) as run:  # :40
-        run.at(2.0, planc.crash(db, seconds=planc.quantity("500ms")))  # :41
-    await s.wait_until(  # :43
+
+    # > run buyers for 4s {
+    async with s.run(buyers, seconds=4.0) as run:
+        # > at 2s crash db for 500ms
+        run.at(2.0, planc.crash(db, seconds=planc.quantity("500ms")))
+
+    # > wait until call shop.shipments() on db within 30s
+    await s.wait_until(
         planc.succeeds(planc.do_call(shop, "shipments", on=db)),
         within=30.0,
     )
-    await s.expect(  # :45
+
+    # > expect every acknowledged shop.place appears exactly once in call sho...
+    await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
             "exactly once",
@@ -107,7 +120,9 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             nothing_else=True,
         ),
     )
-    await s.expect(  # :46
+
+    # > expect every acknowledged shop.place by { label: id } appears at most...
+    await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
             "at most once",
@@ -116,7 +131,9 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             within=2.0,
         ),
     )
-    await s.expect(  # :47
+
+    # > expect every acknowledged shop.place by { token: result } appears at ...
+    await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
             "at least once",
@@ -125,7 +142,9 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             within=2.0,
         ),
     )
-    await s.expect(  # :48
+
+    # > expect call shop.as_json() on db agrees with call shop.shipments() on...
+    await s.expect(
         planc.agrees(
             planc.do_call(shop, "as_json", on=db),
             planc.do_call(shop, "shipments", on=db),

@@ -4,23 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Reads from a standby can observe writes in a different order" {
+PLAN = planc.plan(
     "Reads from a standby can observe writes in a different order",
     source="plans/postgres/standby.plan",
     tags=["postgres", "isolation"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-db = planc.cluster(  # :8
+# > cluster db {
+db = planc.cluster(
     "db",
     planc.nodes(2, postgres.postgres),
-    set={"isolation": "repeatable read", "synchronous_standby_names": "*"},
+    set={
+        "isolation": "repeatable read",
+        "synchronous_standby_names": "*",
+    },
 )
 
-careful = planc.workload(  # :16
+# > workload careful on db {
+careful = planc.workload(
     "careful",
     on=db,
     client=postgres.lists,
@@ -30,7 +36,8 @@ careful = planc.workload(  # :16
     nodes=planc.node(db, "n1"),
 )
 
-hasty_lists = planc.client(  # :25
+# > client hasty_lists over sql "psycopg" on port sql {
+hasty_lists = planc.client(
     "hasty_lists",
     over="sql",
     python="psycopg:connect",
@@ -58,7 +65,8 @@ hasty_lists = planc.client(  # :25
     },
 )
 
-hasty = planc.workload(  # :30
+# > workload hasty on db {
+hasty = planc.workload(
     "hasty",
     on=db,
     client=hasty_lists,
@@ -69,7 +77,8 @@ hasty = planc.workload(  # :30
     nodes=planc.node(db, "n1"),
 )
 
-readers = planc.workload(  # :38
+# > workload readers on db {
+readers = planc.workload(
     "readers",
     on=db,
     client=postgres.lists,
@@ -80,7 +89,8 @@ readers = planc.workload(  # :38
     steps=planc.steps(4, 6, read=1.0),
 )
 
-readers_of_primary = planc.workload(  # :47
+# > workload readers_of_primary on db {
+readers_of_primary = planc.workload(
     "readers_of_primary",
     on=db,
     client=postgres.lists,
@@ -93,7 +103,8 @@ readers_of_primary = planc.workload(  # :47
 )
 
 
-@planc.scenario(  # :57
+# > scenario "readers of the primary and the standby disagree about the o...
+@planc.scenario(
     PLAN,
     "readers of the primary and the standby disagree about the order of writes",
     clusters=[db],
@@ -104,18 +115,24 @@ readers_of_primary = planc.workload(  # :47
 async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :61
-        run.at(  # :62
+
+    # > run readers, careful, hasty for 3s {
+    async with s.run(readers, careful, hasty, seconds=3.0) as run:
+        # > at 0s slow links between n1 and n2 by 100ms
+        run.at(
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 planc.quantity("100ms"),
             ),
         )
-    await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :65
+
+    # > expect history of readers is not snapshot-isolated
+    await s.expect(planc.history(readers).is_not("snapshot-isolated"))
 
 
-@planc.scenario(  # :68
+# > scenario "readers of the primary agree" {
+@planc.scenario(
     PLAN,
     "readers of the primary agree",
     clusters=[db],
@@ -125,12 +142,17 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
 )
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
-    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :72
-        run.at(  # :73
+
+    # > run readers_of_primary, careful, hasty for 3s {
+    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:
+        # > at 0s slow links between n1 and n2 by 100ms
+        run.at(
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 planc.quantity("100ms"),
             ),
         )
-    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :76
+
+    # > expect history of readers_of_primary is snapshot-isolated
+    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))

@@ -4,20 +4,26 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The queue, the set and the counter keep their guarantees" {
+PLAN = planc.plan(
     "The queue, the set and the counter keep their guarantees",
     source="plans/queue/queue.plan",
     owner="mail team",
     tags=["messages"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 mailroom = planc.library("systems/mailroom.py")
 
-mail = planc.cluster("mail", planc.nodes(1, mailroom.mailroom))  # :8
+# > cluster mail {
+mail = planc.cluster(
+    "mail",
+    planc.nodes(1, mailroom.mailroom),
+)
 
-senders = planc.workload(  # :12
+# > workload senders on mail {
+senders = planc.workload(
     "senders",
     on=mail,
     client=mailroom.post,
@@ -26,7 +32,8 @@ senders = planc.workload(  # :12
     mix={"enqueue": 1.0},
 )
 
-receivers = planc.workload(  # :19
+# > workload receivers on mail {
+receivers = planc.workload(
     "receivers",
     on=mail,
     client=mailroom.post,
@@ -35,7 +42,8 @@ receivers = planc.workload(  # :19
     mix={"dequeue": 1.0},
 )
 
-labelling = planc.workload(  # :26
+# > workload labelling on mail {
+labelling = planc.workload(
     "labelling",
     on=mail,
     client=mailroom.labels,
@@ -45,7 +53,8 @@ labelling = planc.workload(  # :26
     keys=planc.keys(3, "uniform"),
 )
 
-numbering = planc.workload(  # :34
+# > workload numbering on mail {
+numbering = planc.workload(
     "numbering",
     on=mail,
     client=mailroom.numbers,
@@ -55,7 +64,8 @@ numbering = planc.workload(  # :34
 )
 
 
-@planc.scenario(  # :41
+# > scenario "an accepted message is delivered once and in order" {
+@planc.scenario(
     PLAN,
     "an accepted message is delivered once and in order",
     clusters=[mail],
@@ -66,8 +76,11 @@ numbering = planc.workload(  # :34
 async def test_an_accepted_message_is_delivered_once_and_in_order(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(senders, receivers, seconds=8.0) as run:  # :45
-        run.at(  # :46
+
+    # > run senders, receivers for 8s {
+    async with s.run(senders, receivers, seconds=8.0) as run:
+        # > at 2s slow links of all of mail by 10ms +/- 5ms for 2s
+        run.at(
             2.0,
             planc.slow(
                 planc.links_of(planc.all_of(mail)),
@@ -76,15 +89,26 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
                 seconds=2.0,
             ),
         )
-    async with s.run(receivers, seconds=4.0):  # :48
+
+    # > run receivers for 4s
+    async with s.run(receivers, seconds=4.0):
         pass
-    await s.expect(planc.history().is_("queue-total"))  # :50
-    await s.expect(planc.history().is_("at-least-once"))  # :51
-    await s.expect(planc.history().is_("exactly-once"))  # :52
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :53
+
+    # > expect history is queue-total
+    await s.expect(planc.history().is_("queue-total"))
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))
+
+    # > expect history is ordered-per-sender
+    await s.expect(planc.history().is_("ordered-per-sender"))
 
 
-@planc.scenario(  # :56
+# > scenario "added labels are never lost" {
+@planc.scenario(
     PLAN,
     "added labels are never lost",
     clusters=[mail],
@@ -92,12 +116,17 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
     timeout=60.0,
 )
 async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
-    async with s.run(labelling, seconds=3.0):  # :60
+
+    # > run labelling for 3s
+    async with s.run(labelling, seconds=3.0):
         pass
-    await s.expect(planc.history().is_("set-total", model="set"))  # :61
+
+    # > expect history is set-total as set
+    await s.expect(planc.history().is_("set-total", model="set"))
 
 
-@planc.scenario(  # :64
+# > scenario "no number is issued twice" {
+@planc.scenario(
     PLAN,
     "no number is issued twice",
     clusters=[mail],
@@ -105,33 +134,53 @@ async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
     timeout=60.0,
 )
 async def test_no_number_is_issued_twice(s: planc.Scenario) -> None:
-    async with s.run(numbering):  # :68
+
+    # > run numbering
+    async with s.run(numbering):
         pass
-    await s.expect(planc.history().is_("unique-ids"))  # :69
+
+    # > expect history is unique-ids
+    await s.expect(planc.history().is_("unique-ids"))
 
 
-@planc.scenario(  # :72
+# > scenario "numbers increase with every call" {
+@planc.scenario(
     PLAN,
     "numbers increase with every call",
     clusters=[mail],
     timeout=60.0,
 )
 async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
-    first_number = await s.call(mailroom.numbers, "issue", on=mail)  # :76
-    for _ in s.times(3):  # :77
-        await s.call(mailroom.numbers, "issue", on=mail)  # :78
-    last_number = await s.call(mailroom.numbers, "issue", on=mail)  # :80
-    await s.expect(last_number == first_number + 4)  # :81
-    await s.expect(  # :82
+
+    # > let first_number = call numbers.issue() on mail
+    first_number = await s.call(mailroom.numbers, "issue", on=mail)
+
+    # > repeat 3 times {
+    for _ in s.times(3):
+        # > call numbers.issue() on mail
+        await s.call(mailroom.numbers, "issue", on=mail)
+
+    # > let last_number = call numbers.issue() on mail
+    last_number = await s.call(mailroom.numbers, "issue", on=mail)
+
+    # > expect last_number == first_number + 4
+    await s.expect(last_number == first_number + 4)
+
+    # > expect last([first_number, last_number]) == float(str(last_number))
+    await s.expect(
         planc.last(
             planc.items([first_number, last_number]),
         )
         == planc.float_(planc.str_(last_number)),
     )
-    await s.expect(  # :83
+
+    # > expect sum([first_number, last_number]) > 0 and not (last_number < fi...
+    await s.expect(
         planc.both(
             planc.sum_(planc.items([first_number, last_number])) > 0,
             planc.negate(last_number < first_number),
         ),
     )
-    await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)  # :84
+
+    # > stays for 1s all(nodes(mail).running)
+    await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)

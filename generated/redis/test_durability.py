@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Redis durability under power loss" {
+PLAN = planc.plan(
     "Redis durability under power loss",
     source="plans/redis/durability.plan",
     owner="storage team",
     tags=["redis", "disk"],
     severity="critical",
     about="appendfsync `always` keeps everything, `everysec` loses the last second, and `no` loses everything. A full disk refuses writes.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster("store", planc.nodes(1, redis.redis))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(1, redis.redis),
+)
 
-visits = planc.workload(  # :14
+# > workload visits on store {
+visits = planc.workload(
     "visits",
     on=store,
     client=redis.sets,
@@ -28,13 +34,15 @@ visits = planc.workload(  # :14
     keys=planc.keys(1, "uniform"),
 )
 
-lax = planc.cluster(  # :22
+# > cluster lax {
+lax = planc.cluster(
     "lax",
     planc.nodes(1, redis.redis),
     set={"appendfsync": "no"},
 )
 
-lax_visits = planc.workload(  # :27
+# > workload lax_visits on lax {
+lax_visits = planc.workload(
     "lax_visits",
     on=lax,
     client=redis.sets,
@@ -44,13 +52,15 @@ lax_visits = planc.workload(  # :27
     keys=planc.keys(1, "uniform"),
 )
 
-relaxed = planc.cluster(  # :35
+# > cluster relaxed {
+relaxed = planc.cluster(
     "relaxed",
     planc.nodes(1, redis.redis),
     set={"appendfsync": "everysec"},
 )
 
-relaxed_visits = planc.workload(  # :40
+# > workload relaxed_visits on relaxed {
+relaxed_visits = planc.workload(
     "relaxed_visits",
     on=relaxed,
     client=redis.sets,
@@ -61,7 +71,8 @@ relaxed_visits = planc.workload(  # :40
 )
 
 
-@planc.scenario(  # :48
+# > scenario "a journal that is synced before each response loses nothing" {
+@planc.scenario(
     PLAN,
     "a journal that is synced before each response loses nothing",
     clusters=[store],
@@ -72,16 +83,27 @@ relaxed_visits = planc.workload(  # :40
 async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=3.0):  # :52
+
+    # > run visits for 3s
+    async with s.run(visits, seconds=3.0):
         pass
-    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :53
-    await s.do(planc.start(planc.node(store, "n1")))  # :54
-    async with s.run(visits, seconds=1.0):  # :55
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(store, "n1")))
+
+    # > start n1
+    await s.do(planc.start(planc.node(store, "n1")))
+
+    # > run visits for 1s
+    async with s.run(visits, seconds=1.0):
         pass
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :57
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :60
+# > scenario "a journal that is never synced loses acknowledged writes" {
+@planc.scenario(
     PLAN,
     "a journal that is never synced loses acknowledged writes",
     clusters=[lax],
@@ -92,16 +114,27 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
 async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(lax_visits, seconds=2.0):  # :64
+
+    # > run lax_visits for 2s
+    async with s.run(lax_visits, seconds=2.0):
         pass
-    await s.do(planc.lose_unsynced(planc.node(lax, "n1")))  # :65
-    await s.do(planc.start(planc.node(lax, "n1")))  # :66
-    async with s.run(lax_visits, seconds=1.0):  # :67
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(lax, "n1")))
+
+    # > start n1
+    await s.do(planc.start(planc.node(lax, "n1")))
+
+    # > run lax_visits for 1s
+    async with s.run(lax_visits, seconds=1.0):
         pass
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :69
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :72
+# > scenario "a full disk refuses writes until space is freed" {
+@planc.scenario(
     PLAN,
     "a full disk refuses writes until space is freed",
     clusters=[relaxed],
@@ -113,13 +146,21 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
 async def test_a_full_disk_refuses_writes_until_space_is_freed(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(relaxed_visits, seconds=6.0) as run:  # :77
-        run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))  # :78
-    await s.expect(planc.node(relaxed, "n1")["running"])  # :81
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :82
+
+    # > run relaxed_visits for 6s {
+    async with s.run(relaxed_visits, seconds=6.0) as run:
+        # > at 1s fill disk of n1 for 2s
+        run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))
+
+    # > expect n1.running
+    await s.expect(planc.node(relaxed, "n1")["running"])
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :85
+# > scenario "a server that syncs every write exits on a full disk and re...
+@planc.scenario(
     PLAN,
     "a server that syncs every write exits on a full disk and restarts without loss",
     clusters=[store],
@@ -131,12 +172,20 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
 async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=5.0) as run:  # :90
-        run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))  # :91
-        run.at(  # :92
-            2.0,
-            planc.do_expect(planc.negate(planc.node(store, "n1")["running"])),
-        )
-        run.at(4.0, planc.start(planc.node(store, "n1")))  # :93
-    await s.eventually(planc.node(store, "n1")["running"], within=5.0)  # :96
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :97
+
+    # > run visits for 5s {
+    async with s.run(visits, seconds=5.0) as run:
+        # > at 1s fill disk of n1 for 2s
+        run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))
+
+        # > at 2s expect not n1.running
+        run.at(2.0, planc.do_expect(planc.negate(planc.node(store, "n1")["running"])))
+
+        # > at 4s start n1
+        run.at(4.0, planc.start(planc.node(store, "n1")))
+
+    # > eventually within 5s n1.running
+    await s.eventually(planc.node(store, "n1")["running"], within=5.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,37 +4,44 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Sentinels replace a failed Redis primary" {
+PLAN = planc.plan(
     "Sentinels replace a failed Redis primary",
     source="plans/redis/failover.plan",
     owner="storage team",
     tags=["redis", "failover"],
     severity="high",
     about="Runs a primary, two replicas and three sentinels as real processes on this host.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"appendonly": "no"},
 )
 
-sessions = planc.workload(  # :16
+# > workload sessions on store {
+sessions = planc.workload(
     "sessions",
     on=store,
     client=redis.kv,
     clients=4,
     think=planc.quantity("100ms"),
-    mix={"read": 0.5, "write": 0.5},
+    mix={
+        "read": 0.5,
+        "write": 0.5,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :24
+# > scenario "the primary is killed and a replica takes over" {
+@planc.scenario(
     PLAN,
     "the primary is killed and a replica takes over",
     clusters=[store],
@@ -47,42 +54,60 @@ sessions = planc.workload(  # :16
 async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :30
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(sessions, seconds=9.0) as run:  # :31
-        run.at(2.0, planc.crash(planc.node(store, "n1")))  # :32
-        run.at(  # :33
+
+    # > run sessions for 9s {
+    async with s.run(sessions, seconds=9.0) as run:
+        # > at 2s crash n1
+        run.at(2.0, planc.crash(planc.node(store, "n1")))
+
+        # > at 2s eventually within 1s s1.status.primary_state != "ok"
+        run.at(
             2.0,
             planc.do_eventually(
                 planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
                 within=1.0,
             ),
         )
-        run.at(  # :34
+
+        # > at 3s eventually within 5s count(leaders(store)) == 1
+        run.at(
             3.0,
             planc.do_eventually(planc.count(planc.leaders(store)) == 1, within=5.0),
         )
-    await s.eventually(  # :38
+
+    # > eventually within 20s n1.status.role == "replica" and count(leaders(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.count(planc.leaders(store)) == 1,
         ),
         within=20.0,
     )
-    await s.eventually(  # :39
+
+    # > eventually within 5s all(followers(store).status.linked)
+    await s.eventually(
         planc.all_(planc.status_of(planc.followers(store))["linked"]),
         within=5.0,
     )
-    await s.expect(planc.recovery() < 5.0)  # :40
-    await s.expect(planc.availability() >= planc.quantity("50%"))  # :41
+
+    # > expect recovery after each fault < 5s
+    await s.expect(planc.recovery() < 5.0)
+
+    # > expect availability >= 50%
+    await s.expect(planc.availability() >= planc.quantity("50%"))
 
 
-@planc.scenario(  # :44
+# > scenario "without a majority of sentinels no failover happens" {
+@planc.scenario(
     PLAN,
     "without a majority of sentinels no failover happens",
     clusters=[store],
@@ -95,16 +120,30 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
 async def test_without_a_majority_of_sentinels_no_failover_happens(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :50
+
+    # > wait until s1.status.replicas == 2 within 10s
+    await s.wait_until(
         planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         within=10.0,
     )
-    await s.wait(planc.quantity("2500ms"))  # :51
-    await s.do(planc.crash(planc.node(store, "s2")))  # :52
-    await s.do(planc.crash(planc.node(store, "s3")))  # :53
-    await s.do(planc.crash(planc.node(store, "n1")))  # :54
-    await s.eventually(  # :55
+
+    # > wait 2500ms
+    await s.wait(planc.quantity("2500ms"))
+
+    # > crash s2
+    await s.do(planc.crash(planc.node(store, "s2")))
+
+    # > crash s3
+    await s.do(planc.crash(planc.node(store, "s3")))
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > eventually within 2s s1.status.primary_state != "ok"
+    await s.eventually(
         planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
         within=2.0,
     )
-    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)  # :56
+
+    # > stays for 6s count(leaders(store)) == 0
+    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)

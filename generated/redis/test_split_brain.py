@@ -4,26 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A Redis primary that is cut off together with its clients" {
+PLAN = planc.plan(
     "A Redis primary that is cut off together with its clients",
     source="plans/redis/split_brain.plan",
     owner="storage team",
     tags=["redis", "failover", "partitions"],
     severity="critical",
     about="Split brain: the old primary's acknowledged writes are discarded when it rejoins. The plan counts and bounds the loss.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :16
+# > workload visits on store {
+visits = planc.workload(
     "visits",
     on=store,
     client=redis.sets,
@@ -33,14 +36,19 @@ visits = planc.workload(  # :16
     keys=planc.keys(1, "uniform"),
 )
 
-careful = planc.cluster(  # :24
+# > cluster careful {
+careful = planc.cluster(
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-    set={"appendonly": "no", "min_replicas": 1},
+    set={
+        "appendonly": "no",
+        "min_replicas": 1,
+    },
 )
 
-careful_visits = planc.workload(  # :31
+# > workload careful_visits on careful {
+careful_visits = planc.workload(
     "careful_visits",
     on=careful,
     client=redis.sets,
@@ -51,7 +59,8 @@ careful_visits = planc.workload(  # :31
 )
 
 
-@planc.scenario(  # :39
+# > scenario "with the defaults, it keeps acknowledging writes throughout...
+@planc.scenario(
     PLAN,
     "with the defaults, it keeps acknowledging writes throughout the partition",
     clusters=[store],
@@ -65,33 +74,51 @@ careful_visits = planc.workload(  # :31
 async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :45
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :46
-        run.at(  # :47
+
+    # > run visits for 8s {
+    async with s.run(visits, seconds=8.0) as run:
+        # > at 1s partition n1 | others for 6s
+        run.at(
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :50
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))  # :51
-    lost = await s.python("losses:lost", planc.history(), kept)  # :52
-    await s.expect(lost["count"] >= 50)  # :53
-    await s.expect(lost["seconds"] >= 4)  # :54
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :55
+
+    # > let kept = call sets.read("visits-0") on leader(store)
+    kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))
+
+    # > let lost = python "losses:lost"(history, kept)
+    lost = await s.python("losses:lost", planc.history(), kept)
+
+    # > expect lost.count >= 50
+    await s.expect(lost["count"] >= 50)
+
+    # > expect lost.seconds >= 4
+    await s.expect(lost["seconds"] >= 4)
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :58
+# > scenario "a primary that requires a replica loses no more than the al...
+@planc.scenario(
     PLAN,
     "a primary that requires a replica loses no more than the allowed lag",
     clusters=[careful],
@@ -105,30 +132,43 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
 async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :64
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(careful_visits, seconds=8.0) as run:  # :65
-        run.at(  # :66
+
+    # > run careful_visits for 8s {
+    async with s.run(careful_visits, seconds=8.0) as run:
+        # > at 1s partition n1 | others for 6s
+        run.at(
             1.0,
             planc.partition(planc.node(careful, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :69
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(  # :70
+
+    # > let kept = call sets.read("careful_visits-0") on leader(careful)
+    kept = await s.call(
         redis.sets,
         "read",
         "careful_visits-0",
         on=planc.leader(careful),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :71
-    await s.expect(lost["seconds"] < 3.5)  # :73
+
+    # > let lost = python "losses:lost"(history, kept)
+    lost = await s.python("losses:lost", planc.history(), kept)
+
+    # > expect lost.seconds < 3.5
+    await s.expect(lost["seconds"] < 3.5)

@@ -4,26 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A paused Redis primary resumes without knowing that it was repl...
+PLAN = planc.plan(
     "A paused Redis primary resumes without knowing that it was replaced",
     source="plans/redis/two_primaries.plan",
     owner="storage team",
     tags=["redis", "failover"],
     severity="critical",
     about="Sentinel's known weakness: two primaries acknowledge writes for a few seconds, and the old primary's are discarded.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :16
+# > workload visits on store {
+visits = planc.workload(
     "visits",
     on=store,
     client=redis.sets,
@@ -33,14 +36,19 @@ visits = planc.workload(  # :16
     keys=planc.keys(1, "uniform"),
 )
 
-careful = planc.cluster(  # :24
+# > cluster careful {
+careful = planc.cluster(
     "careful",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-    set={"appendonly": "no", "min_replicas": 1},
+    set={
+        "appendonly": "no",
+        "min_replicas": 1,
+    },
 )
 
-careful_visits = planc.workload(  # :31
+# > workload careful_visits on careful {
+careful_visits = planc.workload(
     "careful_visits",
     on=careful,
     client=redis.sets,
@@ -51,7 +59,8 @@ careful_visits = planc.workload(  # :31
 )
 
 
-@planc.scenario(  # :39
+# > scenario "with the defaults, acknowledged writes are lost" {
+@planc.scenario(
     PLAN,
     "with the defaults, acknowledged writes are lost",
     clusters=[store],
@@ -64,27 +73,39 @@ careful_visits = planc.workload(  # :31
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :45
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :46
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :47
-    await s.eventually(  # :50
+
+    # > run visits for 8s {
+    async with s.run(visits, seconds=8.0) as run:
+        # > at 1s pause n1 for 4s
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.count(planc.leaders(store)) == 1)  # :51
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :52
+
+    # > expect count(leaders(store)) == 1
+    await s.expect(planc.count(planc.leaders(store)) == 1)
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :55
+# > scenario "a primary that requires a replica keeps its acknowledged wr...
+@planc.scenario(
     PLAN,
     "a primary that requires a replica keeps its acknowledged writes",
     clusters=[careful],
@@ -97,44 +118,68 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
 async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :61
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(careful_visits, seconds=1.0):  # :62
+
+    # > run careful_visits for 1s
+    async with s.run(careful_visits, seconds=1.0):
         pass
-    await s.wait_until(  # :63
+
+    # > wait until min(followers(careful).status.offset) == n1.status.offset ...
+    await s.wait_until(
         planc.min_(
             planc.status_of(planc.followers(careful))["offset"],
         )
         == planc.status_of(planc.node(careful, "n1"))["offset"],
         within=5.0,
     )
-    await s.do(planc.pause(planc.node(careful, "n1")))  # :64
-    await s.wait_until(  # :65
+
+    # > pause n1
+    await s.do(planc.pause(planc.node(careful, "n1")))
+
+    # > wait until s1.status.primary != n1.ip within 20s
+    await s.wait_until(
         planc.status_of(
             planc.node(careful, "s1"),
         )["primary"]
         != planc.node(careful, "n1")["ip"],
         within=20.0,
     )
-    await s.do(planc.resume(planc.node(careful, "n1")))  # :66
-    await s.wait_until(  # :69
+
+    # > resume n1
+    await s.do(planc.resume(planc.node(careful, "n1")))
+
+    # > wait until n1.status.replicas == 0 within 5s
+    await s.wait_until(
         planc.status_of(planc.node(careful, "n1"))["replicas"] == 0,
         within=5.0,
     )
-    await s.expect(planc.count(planc.leaders(careful)) == 2)  # :70
-    async with s.run(careful_visits, seconds=3.0):  # :71
+
+    # > expect count(leaders(careful)) == 2
+    await s.expect(planc.count(planc.leaders(careful)) == 2)
+
+    # > run careful_visits for 3s
+    async with s.run(careful_visits, seconds=3.0):
         pass
-    await s.eventually(  # :73
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :74
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :75
+
+    # > expect count(leaders(careful)) == 1
+    await s.expect(planc.count(planc.leaders(careful)) == 1)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

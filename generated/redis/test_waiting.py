@@ -4,33 +4,40 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Redis loses no write with WAIT or in a manual failover" {
+PLAN = planc.plan(
     "Redis loses no write with WAIT or in a manual failover",
     source="plans/redis/waiting.plan",
     owner="storage team",
     tags=["redis", "failover", "partitions"],
     severity="high",
     about="Tests WAIT 1 after every write, counting only writes that a replica confirmed, and SENTINEL FAILOVER under load.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"appendonly": "no"},
 )
 
-strict = planc.cluster(  # :17
+# > cluster strict {
+strict = planc.cluster(
     "strict",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
-    set={"appendonly": "no", "wait_replicas": 2},
+    set={
+        "appendonly": "no",
+        "wait_replicas": 2,
+    },
 )
 
-counted = planc.workload(  # :24
+# > workload counted on store {
+counted = planc.workload(
     "counted",
     on=store,
     client=redis.replicated_sets,
@@ -40,7 +47,8 @@ counted = planc.workload(  # :24
     keys=planc.keys(1, "uniform"),
 )
 
-handed_over = planc.workload(  # :32
+# > workload handed_over on strict {
+handed_over = planc.workload(
     "handed_over",
     on=strict,
     client=redis.replicated_sets,
@@ -51,7 +59,8 @@ handed_over = planc.workload(  # :32
 )
 
 
-@planc.scenario(  # :40
+# > scenario "writes that a replica confirmed are not lost" {
+@planc.scenario(
     PLAN,
     "writes that a replica confirmed are not lost",
     clusters=[store],
@@ -62,38 +71,56 @@ handed_over = planc.workload(  # :32
     user_code=["losses:lost", redis.replicated_sets],
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
-    await s.wait_until(  # :45
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(counted, seconds=8.0) as run:  # :46
-        run.at(  # :47
+
+    # > run counted for 8s {
+    async with s.run(counted, seconds=8.0) as run:
+        # > at 1s partition n1 | others for 6s
+        run.at(
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
-    await s.eventually(  # :50
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    kept = await s.call(  # :51
+
+    # > let kept = call replicated_sets.read("counted-0") on leader(store)
+    kept = await s.call(
         redis.replicated_sets,
         "read",
         "counted-0",
         on=planc.leader(store),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :52
-    await s.expect(lost["of"] >= 50)  # :53
-    await s.expect(lost["count"] == 0)  # :54
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :55
+
+    # > let lost = python "losses:lost"(history, kept)
+    lost = await s.python("losses:lost", planc.history(), kept)
+
+    # > expect lost.of >= 50
+    await s.expect(lost["of"] >= 50)
+
+    # > expect lost.count == 0
+    await s.expect(lost["count"] == 0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :58
+# > scenario "a manual failover loses no write" {
+@planc.scenario(
     PLAN,
     "a manual failover loses no write",
     clusters=[strict],
@@ -104,15 +131,20 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     user_code=["losses:lost", redis.replicated_sets],
 )
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
-    await s.wait_until(  # :64
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(strict, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(strict, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(handed_over, seconds=8.0) as run:  # :65
-        run.at(  # :66
+
+    # > run handed_over for 8s {
+    async with s.run(handed_over, seconds=8.0) as run:
+        # > at 2s call sentinel_admin.failover() on s1
+        run.at(
             2.0,
             planc.do_call(
                 redis.sentinel_admin,
@@ -120,29 +152,43 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
                 on=planc.node(strict, "s1"),
             ),
         )
-    await s.eventually(  # :69
+
+    # > eventually within 10s n1.status.role == "replica" and count(leaders(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(strict, "n1"))["role"] == "replica",
             planc.count(planc.leaders(strict)) == 1,
         ),
         within=10.0,
     )
-    await s.expect(  # :70
+
+    # > expect s1.status.primary != n1.ip
+    await s.expect(
         planc.status_of(
             planc.node(strict, "s1"),
         )["primary"]
         != planc.node(strict, "n1")["ip"],
     )
-    await s.eventually(  # :71
+
+    # > eventually within 5s all(followers(strict).status.linked)
+    await s.eventually(
         planc.all_(planc.status_of(planc.followers(strict))["linked"]),
         within=5.0,
     )
-    kept = await s.call(  # :72
+
+    # > let kept = call replicated_sets.read("handed_over-0") on leader(strict)
+    kept = await s.call(
         redis.replicated_sets,
         "read",
         "handed_over-0",
         on=planc.leader(strict),
     )
-    lost = await s.python("losses:lost", planc.history(), kept)  # :73
-    await s.expect(lost["of"] >= 50)  # :74
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :75
+
+    # > let lost = python "losses:lost"(history, kept)
+    lost = await s.python("losses:lost", planc.history(), kept)
+
+    # > expect lost.of >= 50
+    await s.expect(lost["of"] >= 50)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

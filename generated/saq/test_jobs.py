@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "SAQ runs every accepted job" {
+PLAN = planc.plan(
     "SAQ runs every accepted job",
     source="plans/saq/jobs.plan",
     owner="jobs team",
     tags=["redis", "messages"],
     severity="medium",
     about="The published task queue runs on real Redis, and on `sim` with the library's stand-in.",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-worker = planc.service(  # :9
+# > service worker {
+worker = planc.service(
     "worker",
     folder="plans/saq",
     python="jobs:worker",
@@ -24,7 +26,8 @@ worker = planc.service(  # :9
     plants={"rare_sweeps": planc.plant("looks for abandoned jobs only once an hour")},
 )
 
-producer = planc.client(  # :17
+# > client producer over python "jobs:Producer" on port redis {
+producer = planc.client(
     "producer",
     over="python",
     folder="plans/saq",
@@ -34,13 +37,15 @@ producer = planc.client(  # :17
     timeout=2.0,
 )
 
-jobs = planc.cluster(  # :23
+# > cluster jobs {
+jobs = planc.cluster(
     "jobs",
     planc.nodes(1, redis.redis, name="broker"),
     planc.nodes(2, worker, name="w"),
 )
 
-submissions = planc.workload(  # :28
+# > workload submissions on jobs {
+submissions = planc.workload(
     "submissions",
     on=jobs,
     client=producer,
@@ -50,7 +55,8 @@ submissions = planc.workload(  # :28
 )
 
 
-@planc.scenario(  # :35
+# > scenario "the jobs of a crashed worker run again" {
+@planc.scenario(
     PLAN,
     "the jobs of a crashed worker run again",
     clusters=[jobs],
@@ -59,13 +65,21 @@ submissions = planc.workload(  # :28
     user_code=[producer],
 )
 async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None:
-    async with s.run(submissions, seconds=4.0) as run:  # :38
-        run.at(2.0, planc.crash(planc.node(jobs, "w1"), seconds=1.0))  # :39
-    await s.wait(15.0)  # :42
-    await s.expect(planc.history().is_("at-least-once"))  # :44
+
+    # > run submissions for 4s {
+    async with s.run(submissions, seconds=4.0) as run:
+        # > at 2s crash w1 for 1s
+        run.at(2.0, planc.crash(planc.node(jobs, "w1"), seconds=1.0))
+
+    # > wait 15s
+    await s.wait(15.0)
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))
 
 
-@planc.scenario(  # :47
+# > scenario "accepted jobs survive a power cut of the broker" {
+@planc.scenario(
     PLAN,
     "accepted jobs survive a power cut of the broker",
     clusters=[jobs],
@@ -76,11 +90,20 @@ async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None
 async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(submissions, seconds=4.0) as run:  # :50
-        run.at(  # :51
+
+    # > run submissions for 4s {
+    async with s.run(submissions, seconds=4.0) as run:
+        # > at 2500ms lose unsynced writes of broker
+        run.at(
             planc.quantity("2500ms"),
             planc.lose_unsynced(planc.node(jobs, "broker")),
         )
-        run.at(3.0, planc.start(planc.node(jobs, "broker")))  # :52
-    await s.wait(15.0)  # :55
-    await s.expect(planc.history().is_("at-least-once"))  # :57
+
+        # > at 3s start broker
+        run.at(3.0, planc.start(planc.node(jobs, "broker")))
+
+    # > wait 15s
+    await s.wait(15.0)
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))

@@ -4,22 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A Serf broadcast reaches all live agents" {
+PLAN = planc.plan(
     "A Serf broadcast reaches all live agents",
     source="plans/serf/broadcast.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents, some of them dead, gossip events and respond to queries.",
-    version=3,
+    version=4,
 )
 
 serf = planc.library("systems/serf.py")
 
-town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
+# > cluster town {
+town = planc.cluster(
+    "town",
+    planc.nodes(20, serf.serf),
+)
 
 
-@planc.scenario(  # :14
+# > scenario "an event reaches all live agents" {
+@planc.scenario(
     PLAN,
     "an event reaches all live agents",
     clusters=[town],
@@ -30,12 +36,18 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
     needs=["crash"],
 )
 async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
-    await s.wait_until(  # :20
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(planc.crash(planc.node(town, "n3")))  # :21
-    await s.exec(  # :22
+
+    # > crash n3
+    await s.do(planc.crash(planc.node(town, "n3")))
+
+    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    await s.exec(
         planc.text(
             "serf event -rpc-addr=",
             planc.node(town, "n1")["ip"],
@@ -43,14 +55,18 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
         ),
         on=planc.node(town, "n1"),
     )
-    for n in await s.each(planc.running(town)):  # :23
-        await s.eventually(  # :24
+
+    # > for n in running(town) {
+    for n in await s.each(planc.running(town)):
+        # > eventually within 40s log(n) contains "user-event: the-shop-is-open"
+        await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,
         )
 
 
-@planc.scenario(  # :28
+# > scenario "with 30% of the agents dead, the others detect it and still...
+@planc.scenario(
     PLAN,
     "with 30% of the agents dead, the others detect it and still communicate",
     clusters=[town],
@@ -63,20 +79,30 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :34
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(planc.crash(planc.any_of(6, town)))  # :35
-    await s.eventually(  # :36
+
+    # > crash any 6 of town
+    await s.do(planc.crash(planc.any_of(6, town)))
+
+    # > eventually within 25s min(running(town).status.failed) == 6
+    await s.eventually(
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 6,
         within=25.0,
     )
-    await s.expect(  # :37
-        planc.min_(planc.status_of(planc.running(town))["alive"]) == 14,
-    )
-    teller = s.let("teller", planc.any_of(1, planc.running(town)))  # :38
-    await s.exec(  # :39
+
+    # > expect min(running(town).status.alive) == 14
+    await s.expect(planc.min_(planc.status_of(planc.running(town))["alive"]) == 14)
+
+    # > let teller = any 1 of running(town)
+    teller = s.let("teller", planc.any_of(1, planc.running(town)))
+
+    # > exec "serf event -rpc-addr={teller.ip}:7373 -coalesce=false we-are-fo...
+    await s.exec(
         planc.text(
             "serf event -rpc-addr=",
             teller["ip"],
@@ -84,8 +110,11 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
         ),
         on=teller,
     )
-    for n in await s.each(planc.running(town)):  # :40
-        await s.eventually(  # :41
+
+    # > for n in running(town) {
+    for n in await s.each(planc.running(town)):
+        # > eventually within 40s log(n) contains "user-event: we-are-fourteen"
+        await s.eventually(
             planc.contains(planc.log_of(n), "user-event: we-are-fourteen"),
             within=40.0,
         )

@@ -4,22 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Twenty Serf agents on a network that loses one packet in twenty" {
+PLAN = planc.plan(
     "Twenty Serf agents on a network that loses one packet in twenty",
     source="plans/serf/loss.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Packet loss must neither cause a false failure detection nor hide a real failure.",
-    version=3,
+    version=4,
 )
 
 serf = planc.library("systems/serf.py")
 
-town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
+# > cluster town {
+town = planc.cluster(
+    "town",
+    planc.nodes(20, serf.serf),
+)
 
 
-@planc.scenario(  # :14
+# > scenario "under loss all agents detect a dead agent, and no live agen...
+@planc.scenario(
     PLAN,
     "under loss all agents detect a dead agent, and no live agent is declared dead",
     clusters=[town],
@@ -33,25 +39,39 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
 async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :20
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    async with s.over(35.0) as run:  # :21
-        run.do(planc.drop(planc.links_of(town), planc.quantity("5%")))  # :22
-        run.at(10.0, planc.crash(planc.node(town, "n7")))  # :23
-        run.at(  # :24
+
+    # > over 35s {
+    async with s.over(35.0) as run:
+        # > drop 5% on links of town
+        run.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
+
+        # > at 10s crash n7
+        run.at(10.0, planc.crash(planc.node(town, "n7")))
+
+        # > at 10s eventually within 25s min(running(town).status.failed) == 1
+        run.at(
             10.0,
             planc.do_eventually(
                 planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
                 within=25.0,
             ),
         )
-    dead = await s.python("agents:declared_dead", planc.log_of(town))  # :26
-    await s.expect(dead == ["n7"])  # :27
+
+    # > let dead = python "agents:declared_dead"(log(town))
+    dead = await s.python("agents:declared_dead", planc.log_of(town))
+
+    # > expect dead == ["n7"]
+    await s.expect(dead == ["n7"])
 
 
-@planc.scenario(  # :30
+# > scenario "under loss an event reaches all agents" {
+@planc.scenario(
     PLAN,
     "under loss an event reaches all agents",
     clusters=[town],
@@ -62,12 +82,18 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     needs=["drop"],
 )
 async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
-    await s.wait_until(  # :36
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(planc.drop(planc.links_of(town), planc.quantity("5%")))  # :37
-    await s.exec(  # :38
+
+    # > drop 5% on links of town
+    await s.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
+
+    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    await s.exec(
         planc.text(
             "serf event -rpc-addr=",
             planc.node(town, "n1")["ip"],
@@ -75,8 +101,11 @@ async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None
         ),
         on=planc.node(town, "n1"),
     )
-    for n in await s.each(planc.nodes_of(town)):  # :39
-        await s.eventually(  # :40
+
+    # > for n in nodes(town) {
+    for n in await s.each(planc.nodes_of(town)):
+        # > eventually within 40s log(n) contains "user-event: the-shop-is-open"
+        await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,
         )

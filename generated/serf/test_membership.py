@@ -4,22 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Twenty Serf agents agree on membership" {
+PLAN = planc.plan(
     "Twenty Serf agents agree on membership",
     source="plans/serf/membership.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Runs twenty agents of Debian's Serf as real local processes, each with its own host address.",
-    version=3,
+    version=4,
 )
 
 serf = planc.library("systems/serf.py")
 
-town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
+# > cluster town {
+town = planc.cluster(
+    "town",
+    planc.nodes(20, serf.serf),
+)
 
 
-@planc.scenario(  # :14
+# > scenario "all {size} agents find each other" for size in [2, 20] {
+@planc.scenario(
     PLAN,
     planc.text("all ", planc.var("size"), " agents find each other"),
     covers=["p2p-connect", "p2p-discovery"],
@@ -27,20 +33,31 @@ town = planc.cluster("town", planc.nodes(20, serf.serf))  # :10
     timeout=60.0,
     only_on=["local", "docker"],
 )
-@planc.for_values("size", [2, 20])  # :14
+# ^
+@planc.for_values("size", [2, 20])
 async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -> None:
-    place = await s.cluster("place", planc.nodes(size, serf.serf))  # :20
-    await s.eventually(  # :24
+
+    # > cluster place {
+    place = await s.cluster(
+        "place",
+        planc.nodes(size, serf.serf),
+    )
+
+    # > eventually within 40s min(nodes(place).status.alive) == size
+    await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         within=40.0,
     )
-    await s.stays(  # :25
+
+    # > stays for 3s min(nodes(place).status.alive) == size
+    await s.stays(
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         seconds=3.0,
     )
 
 
-@planc.scenario(  # :28
+# > scenario "all agents detect a killed agent, and no other is declared ...
+@planc.scenario(
     PLAN,
     "all agents detect a killed agent, and no other is declared dead",
     clusters=[town],
@@ -54,20 +71,31 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
 async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :34
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(planc.crash(planc.node(town, "n7")))  # :35
-    await s.eventually(  # :36
+
+    # > crash n7
+    await s.do(planc.crash(planc.node(town, "n7")))
+
+    # > eventually within 25s min(running(town).status.failed) == 1
+    await s.eventually(
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
         within=25.0,
     )
-    dead = await s.python("agents:declared_dead", planc.log_of(town))  # :37
-    await s.expect(dead == ["n7"])  # :38
+
+    # > let dead = python "agents:declared_dead"(log(town))
+    dead = await s.python("agents:declared_dead", planc.log_of(town))
+
+    # > expect dead == ["n7"]
+    await s.expect(dead == ["n7"])
 
 
-@planc.scenario(  # :41
+# > scenario "a restarted agent rejoins under its name" {
+@planc.scenario(
     PLAN,
     "a restarted agent rejoins under its name",
     clusters=[town],
@@ -78,20 +106,30 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     needs=["crash", "start"],
 )
 async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> None:
-    await s.wait_until(  # :47
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(planc.crash(planc.node(town, "n7")))  # :48
-    await s.wait_until(  # :49
+
+    # > crash n7
+    await s.do(planc.crash(planc.node(town, "n7")))
+
+    # > wait until min(running(town).status.failed) == 1 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
         within=40.0,
     )
-    await s.do(planc.start(planc.node(town, "n7")))  # :50
-    await s.eventually(  # :51
+
+    # > start n7
+    await s.do(planc.start(planc.node(town, "n7")))
+
+    # > eventually within 20s min(nodes(town).status.alive) == 20
+    await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=20.0,
     )
-    await s.expect(  # :52
-        planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0,
-    )
+
+    # > expect max(nodes(town).status.failed) == 0
+    await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)

@@ -4,26 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A partitioned Serf cluster merges after the heal" {
+PLAN = planc.plan(
     "A partitioned Serf cluster merges after the heal",
     source="plans/serf/partition.plan",
     owner="p2p team",
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents are split into halves. Each half declares the other failed, and they merge after the heal.",
-    version=3,
+    version=4,
 )
 
 serf = planc.library("systems/serf.py")
 
-town = planc.cluster(  # :10
+# > cluster town {
+town = planc.cluster(
     "town",
     planc.nodes(10, serf.serf, zone="east"),
     planc.nodes(10, serf.serf, zone="west"),
 )
 
 
-@planc.scenario(  # :15
+# > scenario "each half sees only its own members, and the halves merge a...
+@planc.scenario(
     PLAN,
     "each half sees only its own members, and the halves merge after the heal",
     clusters=[town],
@@ -36,26 +39,36 @@ town = planc.cluster(  # :10
 async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :21
+
+    # > wait until min(nodes(town).status.alive) == 20 within 40s
+    await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.do(  # :22
-        planc.partition(planc.zone("east", town), planc.zone("west", town)),
-    )
-    await s.eventually(  # :23
+
+    # > partition zone east of town | zone west of town
+    await s.do(planc.partition(planc.zone("east", town), planc.zone("west", town)))
+
+    # > eventually within 60s max(nodes(town).status.alive) == 10
+    await s.eventually(
         planc.max_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         within=60.0,
     )
-    await s.stays(  # :24
+
+    # > stays for 2s min(nodes(town).status.alive) == 10
+    await s.stays(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         seconds=2.0,
     )
-    await s.do(planc.heal())  # :25
-    await s.eventually(  # :26
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 40s min(nodes(town).status.alive) == 20
+    await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
-    await s.expect(  # :27
-        planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0,
-    )
+
+    # > expect max(nodes(town).status.failed) == 0
+    await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)

@@ -4,18 +4,20 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The shop keeps selling when the price service fails" {
+PLAN = planc.plan(
     "The shop keeps selling when the price service fails",
     source="plans/shop/shop.plan",
     owner="shop team",
     tags=["web", "security"],
     severity="high",
-    version=3,
+    version=4,
 )
 
 shop = planc.library("systems/shop.py")
 
-billing = planc.mock(  # :10
+# > mock billing {
+billing = planc.mock(
     "billing",
     [
         planc.route(
@@ -33,13 +35,15 @@ billing = planc.mock(  # :10
     ],
 )
 
-front = planc.cluster(  # :15
+# > cluster front {
+front = planc.cluster(
     "front",
     planc.nodes(1, shop.shop, name="shop1"),
     set={"billing": billing["url"]},
 )
 
-shoppers = planc.workload(  # :20
+# > workload shoppers on front {
+shoppers = planc.workload(
     "shoppers",
     on=front,
     client=shop.counter,
@@ -49,7 +53,8 @@ shoppers = planc.workload(  # :20
 )
 
 
-@planc.scenario(  # :27
+# > scenario "role {role} with {method} on {path} gets {status}" {
+@planc.scenario(
     PLAN,
     planc.text(
         "role ",
@@ -66,7 +71,8 @@ shoppers = planc.workload(  # :20
     catches=["trusts_all"],
     timeout=20.0,
 )
-@planc.cases(  # :27
+# ^
+@planc.cases(
     ["role", "method", "path", "status"],
     [
         ("admin", "GET", "/items/1", 200),
@@ -84,18 +90,27 @@ async def test_role_with_on_gets(
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    token = await s.call(shop.counter, "issue", role)  # :39
-    reply = await s.http(  # :40
+
+    # > let token = call counter.issue(role)
+    token = await s.call(shop.counter, "issue", role)
+
+    # > let reply = http method "{url(front, http)}{path}" header Authorizati...
+    reply = await s.http(
         method,
         planc.text(planc.url(front, "http"), path),
         headers={"Authorization": planc.text("Bearer ", token)},
         timeout=2.0,
     )
-    await s.expect(reply["status"] == status)  # :41
-    await s.expect(planc.contains(reply["headers"]["content-type"], "json"))  # :42
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)
+
+    # > expect reply.headers["content-type"] contains "json"
+    await s.expect(planc.contains(reply["headers"]["content-type"], "json"))
 
 
-@planc.scenario(  # :45
+# > scenario "requests without a token are rejected" {
+@planc.scenario(
     PLAN,
     "requests without a token are rejected",
     clusters=[front],
@@ -103,13 +118,19 @@ async def test_role_with_on_gets(
     timeout=20.0,
 )
 async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
-    reply = await s.http(  # :49
+
+    # > let reply = http GET "{url(front, http)}/items/1" header Authorizatio...
+    reply = await s.http(
         "GET",
         planc.text(planc.url(front, "http"), "/items/1"),
         headers={"Authorization": "Bearer forged"},
     )
-    await s.expect(reply["status"] == 401)  # :50
-    await s.expect(  # :51
+
+    # > expect reply.status == 401
+    await s.expect(reply["status"] == 401)
+
+    # > expect reply.json matches schema {
+    await s.expect(
         planc.matches_schema(
             reply["json"],
             {
@@ -119,10 +140,13 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
             },
         ),
     )
-    await s.expect(planc.matches(planc.lower(reply["text"]), "who are you"))  # :56
+
+    # > expect lower(reply.text) matches "who are you"
+    await s.expect(planc.matches(planc.lower(reply["text"]), "who are you"))
 
 
-@planc.scenario(  # :59
+# > scenario "a price is shown although the price service fails" {
+@planc.scenario(
     PLAN,
     "a price is shown although the price service fails",
     clusters=[front],
@@ -134,12 +158,24 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
 async def test_a_price_is_shown_although_the_price_service_fails(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(shoppers, seconds=8.0):  # :64
+
+    # > run shoppers for 8s
+    async with s.run(shoppers, seconds=8.0):
         pass
-    await s.expect(planc.len_(billing["requests"]) > 50)  # :66
-    await s.expect(planc.error_rate() == 0.0)  # :67
-    await s.expect(  # :68
+
+    # > expect len(billing.requests) > 50
+    await s.expect(planc.len_(billing["requests"]) > 50)
+
+    # > expect error rate == 0%
+    await s.expect(planc.error_rate() == 0.0)
+
+    # > expect p95 latency of price on shoppers < 500ms
+    await s.expect(
         planc.latency("p95", of="price", on=shoppers) < planc.quantity("500ms"),
     )
-    last = await s.call(shop.counter, "price")  # :69
-    await s.expect(last["price"] == 3)  # :70
+
+    # > let last = call counter.price()
+    last = await s.call(shop.counter, "price")
+
+    # > expect last.price == 3
+    await s.expect(last["price"] == 3)

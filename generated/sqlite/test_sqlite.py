@@ -4,22 +4,33 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "SQLite serializes transactions" {
+PLAN = planc.plan(
     "SQLite serializes transactions",
     source="plans/sqlite/sqlite.plan",
     tags=["sqlite", "isolation"],
     severity="medium",
     about="SQLite needs no server, so the node is the directory that holds the database file.",
-    version=3,
+    version=4,
 )
 
 anomalies = planc.library("../anomalies/systems/anomalies.py")
 
-folder = planc.service("folder", folder="plans/sqlite", command="sleep 1000")  # :10
+# > service folder {
+folder = planc.service(
+    "folder",
+    folder="plans/sqlite",
+    command="sleep 1000",
+)
 
-disk = planc.cluster("disk", planc.nodes(1, folder))  # :14
+# > cluster disk {
+disk = planc.cluster(
+    "disk",
+    planc.nodes(1, folder),
+)
 
-lists = planc.client(  # :18
+# > client lists over sql "sqlite3" {
+lists = planc.client(
     "lists",
     over="sql",
     python="sqlite3:connect",
@@ -61,7 +72,8 @@ lists = planc.client(  # :18
     },
 )
 
-transactions = planc.workload(  # :26
+# > workload transactions on disk {
+transactions = planc.workload(
     "transactions",
     on=disk,
     client=lists,
@@ -73,24 +85,34 @@ transactions = planc.workload(  # :26
 )
 
 
-@planc.scenario(  # :35
+# > scenario "transactions are serializable" {
+@planc.scenario(
     PLAN,
     "transactions are serializable",
     clusters=[disk],
     user_code=[lists],
 )
 async def test_transactions_are_serializable(s: planc.Scenario) -> None:
-    await s.call(lists, "create")  # :36
-    async with s.run(transactions):  # :37
+
+    # > call lists.create()
+    await s.call(lists, "create")
+
+    # > run transactions
+    async with s.run(transactions):
         pass
-    await s.expect(planc.history().is_("serializable"))  # :38
+
+    # > expect history is serializable
+    await s.expect(planc.history().is_("serializable"))
 
 
-@planc.scenario(  # :41
+# > scenario "none of the known anomalies occurs" {
+@planc.scenario(
     PLAN,
     "none of the known anomalies occurs",
     clusters=[disk],
     user_code=[lists],
 )
 async def test_none_of_the_known_anomalies_occurs(s: planc.Scenario) -> None:
-    await s.play(anomalies.anomalies, lists)  # :42
+
+    # > play anomalies over lists
+    await s.play(anomalies.anomalies, lists)

@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Objects are safe while they move between tiers" {
+PLAN = planc.plan(
     "Objects are safe while they move between tiers",
     source="plans/storage/moves.plan",
     owner="storage team",
     tags=["storage", "tiers"],
     severity="critical",
     about="Moves objects under load, crashes, power loss, index corruption and a tier outage.",
-    version=3,
+    version=4,
 )
 
 tiers = planc.library("systems/tiers.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(1, tiers.tiered, name="gate"),
     planc.nodes(1, tiers.shelf, name="fast"),
@@ -24,29 +26,35 @@ store = planc.cluster(  # :10
     planc.nodes(1, tiers.shelf, name="tape"),
 )
 
-traffic = planc.workload(  # :17
+# > workload traffic on store {
+traffic = planc.workload(
     "traffic",
     on=store,
     client=tiers.objects,
     clients=6,
     think=planc.quantity("50ms"),
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(3, "uniform", name="album"),
 )
 
 
-def slow_motion() -> planc.Action:  # :26
-    return planc.fault(  # :26
+# > fault slow_motion() {
+def slow_motion() -> planc.Action:
+    # ^
+    return planc.fault(
         "slow_motion",
-        planc.slow(  # :27
-            planc.links_of(planc.node(store, "gate")),
-            planc.quantity("50ms"),
-        ),
-        planc.slow_disk(store, planc.quantity("50ms")),  # :28
+        # > slow links of gate by 50ms
+        planc.slow(planc.links_of(planc.node(store, "gate")), planc.quantity("50ms")),
+        # > slow disk of store by 50ms
+        planc.slow_disk(store, planc.quantity("50ms")),
     )
 
 
-moments = planc.let(  # :31
+# > let moments = [25ms, 75ms, 125ms, 175ms, 225ms, 275ms, 325ms, 375ms, ...
+moments = planc.let(
     "moments",
     [
         planc.quantity("25ms"),
@@ -68,7 +76,8 @@ moments = planc.let(  # :31
 )
 
 
-@planc.scenario(  # :33
+# > scenario "objects are read and written while they move" {
+@planc.scenario(
     PLAN,
     "objects are read and written while they move",
     clusters=[store],
@@ -78,33 +87,44 @@ moments = planc.let(  # :31
     needs=["slow"],
 )
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=1.0):  # :38
+
+    # > run traffic for 1s
+    async with s.run(traffic, seconds=1.0):
         pass
-    async with s.run(  # :39
+
+    # > run traffic until gate.status.moves > 25 within 30s {
+    async with s.run(
         traffic,
         until=planc.status_of(planc.node(store, "gate"))["moves"] > 25,
         seconds=30.0,
     ) as run:
-        run.do(  # :40
+        # > slow links of slow by 20ms
+        run.do(
             planc.slow(
                 planc.links_of(planc.node(store, "slow")),
                 planc.quantity("20ms"),
             ),
         )
-        run.do(  # :41
+
+        # > repeat every 200ms {
+        run.do(
             planc.repeat_every(
                 planc.quantity("200ms"),
-                planc.for_each(  # :42
+                # > for key in ["album-0", "album-1", "album-2"] {
+                planc.for_each(
                     "key",
                     ["album-0", "album-1", "album-2"],
                     lambda key: planc.sequence(
-                        planc.pick(  # :43
+                        # > pick one {
+                        planc.pick(
                             1,
-                            planc.weight(  # :44
+                            # > weight 1 call objects.move(key, "fast")
+                            planc.weight(
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "fast"),
                             ),
-                            planc.weight(  # :45
+                            # > weight 1 call objects.move(key, "slow")
+                            planc.weight(
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "slow"),
                             ),
@@ -113,11 +133,16 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
                 ),
             ),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :51
-    await s.expect(planc.availability() == planc.quantity("100%"))  # :52
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability == 100%
+    await s.expect(planc.availability() == planc.quantity("100%"))
 
 
-@planc.scenario(  # :55
+# > scenario "whenever {machine} {ends} during a move, nothing is lost or...
+@planc.scenario(
     PLAN,
     planc.text(
         "whenever ",
@@ -132,7 +157,8 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     timeout=300.0,
     needs=["crash", "lose_unsynced", "slow", "slow_disk"],
 )
-@planc.cases(  # :55
+# ^
+@planc.cases(
     ["machine", "place", "ends"],
     [
         ("the gate", 0, "crashes"),
@@ -149,31 +175,53 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
     place: planc.Expr,
     ends: planc.Expr,
 ) -> None:
-    for moment in await s.each(moments):  # :68
-        key = s.let("key", planc.text("moved-", moment))  # :69
-        await s.call(tiers.objects, "write", key, "precious")  # :70
-        await s.do(slow_motion())  # :71
-        await s.call(tiers.objects, "move", key, "slow")  # :72
-        await s.wait(moment)  # :73
-        if await s.when(ends == "crashes"):  # :74
-            await s.do(planc.crash(planc.nodes_of(store)[place]))  # :75
+
+    # > for moment in moments {
+    for moment in await s.each(moments):
+        # > let key = "moved-{moment}"
+        key = s.let("key", planc.text("moved-", moment))
+
+        # > call objects.write(key, "precious")
+        await s.call(tiers.objects, "write", key, "precious")
+
+        # > slow_motion()
+        await s.do(slow_motion())
+
+        # > call objects.move(key, "slow")
+        await s.call(tiers.objects, "move", key, "slow")
+
+        # > wait moment
+        await s.wait(moment)
+
+        # > when ends == "crashes" {
+        if await s.when(ends == "crashes"):
+            # > crash nodes(store)[place]
+            await s.do(planc.crash(planc.nodes_of(store)[place]))
         else:
-            await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))  # :77
-        await s.do(planc.heal())  # :79
-        await s.eventually(  # :80
+            # > lose unsynced writes of nodes(store)[place]
+            await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))
+
+        # > heal
+        await s.do(planc.heal())
+
+        # > eventually within 10s call objects.read(key) has value == "precious"
+        await s.eventually(
             planc.answers(
                 planc.do_call(tiers.objects, "read", key),
                 planc.var("value") == "precious",
             ),
             within=10.0,
         )
-        await s.eventually(  # :81
+
+        # > eventually within 10s fast.status.blobs + slow.status.blobs + tape.st...
+        await s.eventually(
             planc.status_of(planc.node(store, "fast"))["blobs"] + planc.status_of(planc.node(store, "slow"))["blobs"] + planc.status_of(planc.node(store, "tape"))["blobs"] == planc.status_of(planc.node(store, "gate"))["objects"],
             within=10.0,
         )  # fmt: skip
 
 
-@planc.scenario(  # :85
+# > scenario "a corrupt or missing index is rebuilt from the tiers" {
+@planc.scenario(
     PLAN,
     "a corrupt or missing index is rebuilt from the tiers",
     clusters=[store],
@@ -185,24 +233,49 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
 async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=2.0):  # :90
+
+    # > run traffic for 2s
+    async with s.run(traffic, seconds=2.0):
         pass
-    await s.do(planc.flip_bits("index/*", planc.node(store, "gate"), count=3))  # :91
-    await s.do(planc.restart(planc.node(store, "gate")))  # :92
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
-    async with s.run(traffic, seconds=1.0):  # :95
+
+    # > flip 3 bits in "index/*" of gate
+    await s.do(planc.flip_bits("index/*", planc.node(store, "gate"), count=3))
+
+    # > restart gate
+    await s.do(planc.restart(planc.node(store, "gate")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > run traffic for 1s
+    async with s.run(traffic, seconds=1.0):
         pass
-    await s.do(planc.inject("truncate", "index/*", planc.node(store, "gate")))  # :96
-    await s.do(planc.restart(planc.node(store, "gate")))  # :97
-    async with s.run(traffic, seconds=1.0):  # :98
+
+    # > truncate "index/*" of gate
+    await s.do(planc.inject("truncate", "index/*", planc.node(store, "gate")))
+
+    # > restart gate
+    await s.do(planc.restart(planc.node(store, "gate")))
+
+    # > run traffic for 1s
+    async with s.run(traffic, seconds=1.0):
         pass
-    await s.do(planc.inject("delete", "index/*", planc.node(store, "gate")))  # :99
-    await s.do(planc.restart(planc.node(store, "gate")))  # :100
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :101
-    await s.expect(planc.history().is_("linearizable"))  # :102
+
+    # > delete "index/*" of gate
+    await s.do(planc.inject("delete", "index/*", planc.node(store, "gate")))
+
+    # > restart gate
+    await s.do(planc.restart(planc.node(store, "gate")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :105
+# > scenario "during a tier outage the other tiers serve, and its objects...
+@planc.scenario(
     PLAN,
     "during a tier outage the other tiers serve, and its objects return with it",
     clusters=[store],
@@ -214,8 +287,17 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
 async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=6.0) as run:  # :110
-        run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))  # :111
-    await s.expect(planc.history().is_("linearizable"))  # :114
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :115
-    await s.expect(planc.availability(of="write") > planc.quantity("95%"))  # :116
+
+    # > run traffic for 6s {
+    async with s.run(traffic, seconds=6.0) as run:
+        # > at 2s crash fast for 2s
+        run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability of write > 95%
+    await s.expect(planc.availability(of="write") > planc.quantity("95%"))

@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Large blocks are written and read fast" {
+PLAN = planc.plan(
     "Large blocks are written and read fast",
     source="plans/storage/speed.plan",
     owner="storage team",
     tags=["storage", "speed", "exclusive"],
     severity="medium",
     about="Measures the throughput of the replicated store on real processes, with and without node failures.",
-    version=3,
+    version=4,
 )
 
 volumes = planc.library("systems/volumes.py")
 
-store = planc.cluster("store", planc.nodes(4, volumes.volume))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(4, volumes.volume),
+)
 
-first_blocks = planc.workload(  # :14
+# > workload first_blocks on store {
+first_blocks = planc.workload(
     "first_blocks",
     on=store,
     client=volumes.blocks,
@@ -29,19 +35,24 @@ first_blocks = planc.workload(  # :14
     operations=20,
 )
 
-large = planc.workload(  # :23
+# > workload large on store {
+large = planc.workload(
     "large",
     on=store,
     client=volumes.blocks,
     clients=8,
     rate=60.0,
-    mix={"read": 0.9, "write": 0.1},
+    mix={
+        "read": 0.9,
+        "write": 0.1,
+    },
     keys=planc.keys(20, "uniform"),
     values=planc.sized(planc.quantity("1MiB")),
 )
 
 
-@planc.scenario(  # :32
+# > scenario "throughput exceeds 50 MB a second, and 10 MB a second while...
+@planc.scenario(
     PLAN,
     "throughput exceeds 50 MB a second, and 10 MB a second while nodes fail",
     clusters=[store],
@@ -54,15 +65,26 @@ large = planc.workload(  # :23
 async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(first_blocks):  # :38
+
+    # > run first_blocks
+    async with s.run(first_blocks):
         pass
-    async with s.run(large, seconds=15.0) as run:  # :39
-        run.at(6.0, planc.crash(planc.any_of(1, store), seconds=2.0))  # :40
-        run.at(11.0, planc.pause(planc.any_of(1, store), seconds=1.0))  # :41
-    await s.expect(  # :44
+
+    # > run large for 15s {
+    async with s.run(large, seconds=15.0) as run:
+        # > at 6s crash any 1 of store for 2s
+        run.at(6.0, planc.crash(planc.any_of(1, store), seconds=2.0))
+
+        # > at 11s pause any 1 of store for 1s
+        run.at(11.0, planc.pause(planc.any_of(1, store), seconds=1.0))
+
+    # > expect throughput in bytes on large outside faults >= 50MB/s
+    await s.expect(
         planc.throughput_in_bytes(on=large, window=planc.outside_faults()) >= 50000000,
     )
-    await s.expect(  # :45
+
+    # > expect p95 latency on large outside faults < 100ms
+    await s.expect(
         planc.latency(
             "p95",
             on=large,
@@ -70,9 +92,13 @@ async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
         )
         < planc.quantity("100ms"),
     )
-    await s.expect(  # :46
+
+    # > expect throughput in bytes on large during faults >= 10MB/s
+    await s.expect(
         planc.throughput_in_bytes(on=large, window=planc.during_faults()) >= 10000000,
     )
-    await s.expect(  # :48
+
+    # > expect max(nodes(store).status.amplification) < 1.5
+    await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["amplification"]) < 1.5,
     )

@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Objects are placed in tiers by access frequency" {
+PLAN = planc.plan(
     "Objects are placed in tiers by access frequency",
     source="plans/storage/tiers.plan",
     owner="storage team",
     tags=["storage", "tiers"],
     severity="medium",
     about="A tiered object store keeps frequently read objects on a fast node and the rest on a cheap one.",
-    version=3,
+    version=4,
 )
 
 tiers = planc.library("systems/tiers.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(1, tiers.tiered, name="gate"),
     planc.nodes(1, tiers.shelf, name="fast"),
@@ -24,7 +26,8 @@ store = planc.cluster(  # :10
     planc.nodes(1, tiers.shelf, name="tape"),
 )
 
-readers = planc.workload(  # :17
+# > workload readers on store {
+readers = planc.workload(
     "readers",
     on=store,
     client=tiers.objects,
@@ -34,7 +37,8 @@ readers = planc.workload(  # :17
     operations=500,
 )
 
-steady = planc.workload(  # :26
+# > workload steady on store {
+steady = planc.workload(
     "steady",
     on=store,
     client=tiers.objects,
@@ -43,7 +47,8 @@ steady = planc.workload(  # :26
     keys=planc.keys(1, "uniform", name="steady"),
 )
 
-sudden = planc.workload(  # :33
+# > workload sudden on store {
+sudden = planc.workload(
     "sudden",
     on=store,
     client=tiers.objects,
@@ -53,7 +58,8 @@ sudden = planc.workload(  # :33
 )
 
 
-@planc.scenario(  # :40
+# > scenario "settings that have {mistake} are refused" {
+@planc.scenario(
     PLAN,
     planc.text("settings that have ", planc.var("mistake"), " are refused"),
     clusters=[store],
@@ -61,7 +67,8 @@ sudden = planc.workload(  # :33
     catches=["any_thresholds"],
     timeout=20.0,
 )
-@planc.cases(  # :40
+# ^
+@planc.cases(
     ["mistake", "tiers", "hot", "cold", "says"],
     [
         ("no tier", [], 10, 1, "there has to be a tier"),
@@ -104,16 +111,23 @@ async def test_settings_that_have_are_refused(
     cold: planc.Expr,
     says: planc.Expr,
 ) -> None:
-    reply = await s.http(  # :53
+
+    # > let reply = http PUT "{url(gate, http)}/settings" json { tiers: tiers...
+    reply = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
         json=planc.record({"tiers": tiers, "hot": hot, "cold": cold, "window": 10}),
     )
-    await s.expect(reply["status"] == 400)  # :54
-    await s.expect(planc.matches(reply["json"]["error"], says))  # :55
+
+    # > expect reply.status == 400
+    await s.expect(reply["status"] == 400)
+
+    # > expect reply.json.error matches says
+    await s.expect(planc.matches(reply["json"]["error"], says))
 
 
-@planc.scenario(  # :58
+# > scenario "every read is counted under concurrency" {
+@planc.scenario(
     PLAN,
     "every read is counted under concurrency",
     clusters=[store],
@@ -122,14 +136,23 @@ async def test_settings_that_have_are_refused(
     timeout=60.0,
 )
 async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> None:
-    await s.call(tiers.objects, "write", "album-0", "popular")  # :63
-    async with s.run(readers):  # :64
+
+    # > call objects.write("album-0", "popular")
+    await s.call(tiers.objects, "write", "album-0", "popular")
+
+    # > run readers
+    async with s.run(readers):
         pass
-    use = await s.call(tiers.objects, "use", "album-0")  # :65
-    await s.expect(use["reads"] == 500)  # :66
+
+    # > let use = call objects.use("album-0")
+    use = await s.call(tiers.objects, "use", "album-0")
+
+    # > expect use.reads == 500
+    await s.expect(use["reads"] == 500)
 
 
-@planc.scenario(  # :69
+# > scenario "hot objects are promoted, cold objects are demoted, and the...
+@planc.scenario(
     PLAN,
     "hot objects are promoted, cold objects are demoted, and the rest stay",
     clusters=[store],
@@ -140,40 +163,59 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
 async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     s: planc.Scenario,
 ) -> None:
-    await s.call(tiers.objects, "write", "steady-0", "read now and then")  # :74
-    await s.call(tiers.objects, "write", "sudden-0", "read all of a sudden")  # :75
-    async with s.run(steady, seconds=30.0):  # :76
+
+    # > call objects.write("steady-0", "read now and then")
+    await s.call(tiers.objects, "write", "steady-0", "read now and then")
+
+    # > call objects.write("sudden-0", "read all of a sudden")
+    await s.call(tiers.objects, "write", "sudden-0", "read all of a sudden")
+
+    # > run steady for 30s
+    async with s.run(steady, seconds=30.0):
         pass
-    await s.expect(  # :77
+
+    # > expect call objects.use("steady-0") has value.tier == "fast"
+    await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
             planc.var("value")["tier"] == "fast",
         ),
     )
-    await s.expect(  # :78
+
+    # > expect call objects.use("sudden-0") has value.tier == "tape"
+    await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
             planc.var("value")["tier"] == "tape",
         ),
     )
-    async with s.run(steady, sudden, seconds=10.0):  # :80
+
+    # > run steady, sudden for 10s
+    async with s.run(steady, sudden, seconds=10.0):
         pass
-    await s.expect(  # :81
+
+    # > expect call objects.use("steady-0") has value.tier == "fast"
+    await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
             planc.var("value")["tier"] == "fast",
         ),
     )
-    await s.expect(  # :82
+
+    # > expect call objects.use("sudden-0") has value.tier == "fast"
+    await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
             planc.var("value")["tier"] == "fast",
         ),
     )
-    await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] == 4)  # :83
+
+    # > expect gate.status.moves == 4
+    await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] == 4)
 
 
-@planc.scenario(  # :86
+# > scenario "10 bytes at {storing} for a GB, read {reads} times at {read...
+@planc.scenario(
     PLAN,
     planc.text(
         "10 bytes at ",
@@ -190,7 +232,8 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     catches=["floating_money"],
     timeout=20.0,
 )
-@planc.cases(  # :86
+# ^
+@planc.cases(
     ["storing", "reading", "reads", "total"],
     [
         ("10000000", "0.1", 0, "0.1"),
@@ -205,7 +248,9 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
     reads: planc.Expr,
     total: planc.Expr,
 ) -> None:
-    await s.http(  # :96
+
+    # > http PUT "{url(gate, http)}/settings" json {
+    await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
         json=planc.record(
@@ -223,11 +268,19 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
             },
         ),
     )
-    await s.call(tiers.objects, "write", "a", "0123456789")  # :99
-    if await s.when(reads > 0):  # :100
-        for _ in s.times(reads):  # :101
-            await s.call(tiers.objects, "read", "a")  # :102
-    await s.expect(  # :105
+
+    # > call objects.write("a", "0123456789")
+    await s.call(tiers.objects, "write", "a", "0123456789")
+
+    # > when reads > 0 {
+    if await s.when(reads > 0):
+        # > repeat reads times {
+        for _ in s.times(reads):
+            # > call objects.read("a")
+            await s.call(tiers.objects, "read", "a")
+
+    # > expect call objects.cost() has value.total == total
+    await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "cost"),
             planc.var("value")["total"] == total,

@@ -4,31 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Three replicas survive node failures, partitions and flipped bi...
+PLAN = planc.plan(
     "Three replicas survive node failures, partitions and flipped bits",
     source="plans/storage/volumes.plan",
     owner="storage team",
     tags=["storage", "replication"],
     severity="critical",
     about="A leaderless replicated block store on identical nodes.",
-    version=3,
+    version=4,
 )
 
 volumes = planc.library("systems/volumes.py")
 
-store = planc.cluster("store", planc.nodes(5, volumes.volume))  # :10
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, volumes.volume),
+)
 
-traffic = planc.workload(  # :14
+# > workload traffic on store {
+traffic = planc.workload(
     "traffic",
     on=store,
     client=volumes.blocks,
     clients=5,
     think=planc.quantity("50ms"),
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
-archive = planc.workload(  # :22
+# > workload archive on store {
+archive = planc.workload(
     "archive",
     on=store,
     client=volumes.blocks,
@@ -39,7 +49,8 @@ archive = planc.workload(  # :22
 )
 
 
-@planc.scenario(  # :30
+# > scenario "the majority side of a partition accepts writes, and in an ...
+@planc.scenario(
     PLAN,
     "the majority side of a partition accepts writes, and in an even split neither side does",
     covers=["st-partition"],
@@ -50,9 +61,18 @@ archive = planc.workload(  # :22
 async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     s: planc.Scenario,
 ) -> None:
-    store = await s.cluster("store", planc.nodes(4, volumes.volume))  # :35
-    await s.do(planc.partition(planc.node(store, "n1"), planc.others()))  # :39
-    await s.expect(  # :40
+
+    # > cluster store {
+    store = await s.cluster(
+        "store",
+        planc.nodes(4, volumes.volume),
+    )
+
+    # > partition n1 | others
+    await s.do(planc.partition(planc.node(store, "n1"), planc.others()))
+
+    # > expect call blocks.write("a", "minority") on n1 fails
+    await s.expect(
         planc.fails(
             planc.do_call(
                 volumes.blocks,
@@ -63,33 +83,42 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
             ),
         ),
     )
-    await s.call(  # :41
-        volumes.blocks,
-        "write",
-        "a",
-        "majority",
-        on=planc.node(store, "n4"),
-    )
-    await s.do(planc.heal())  # :42
-    await s.eventually(  # :43
+
+    # > call blocks.write("a", "majority") on n4
+    await s.call(volumes.blocks, "write", "a", "majority", on=planc.node(store, "n4"))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 5s call blocks.read("a") on n1 has value == "majority"
+    await s.eventually(
         planc.answers(
             planc.do_call(volumes.blocks, "read", "a", on=planc.node(store, "n1")),
             planc.var("value") == "majority",
         ),
         within=5.0,
     )
-    await s.do(  # :45
+
+    # > partition n1, n2 | n3, n4
+    await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.group(planc.node(store, "n3"), planc.node(store, "n4")),
         ),
     )
-    for n in await s.each(planc.nodes_of(store)):  # :46
-        await s.expect(  # :47
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > expect call blocks.write("a", "half") on n fails
+        await s.expect(
             planc.fails(planc.do_call(volumes.blocks, "write", "a", "half", on=n)),
         )
-    await s.do(planc.heal())  # :49
-    await s.eventually(  # :50
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 5s call blocks.write("a", "whole") on n1
+    await s.eventually(
         planc.succeeds(
             planc.do_call(
                 volumes.blocks,
@@ -103,7 +132,8 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     )
 
 
-@planc.scenario(  # :53
+# > scenario "nodes are partitioned and rejoin under load" {
+@planc.scenario(
     PLAN,
     "nodes are partitioned and rejoin under load",
     clusters=[store],
@@ -113,21 +143,33 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     needs=["isolate", "partition"],
 )
 async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=12.0) as run:  # :58
-        run.at(  # :59
+
+    # > run traffic for 12s {
+    async with s.run(traffic, seconds=12.0) as run:
+        # > at 1s partition any 2 of store | others for 4s
+        run.at(
             1.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
         )
-        run.at(  # :60
+
+        # > at 6s partition any 2 of store | others for 3s
+        run.at(
             6.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=3.0),
         )
-        run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))  # :61
-    await s.expect(planc.history().is_("linearizable"))  # :64
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :65
+
+        # > at 10s isolate any 1 of store for 1s
+        run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :68
+# > scenario "{lost} of five nodes fail at once" for lost in [1, 2] {
+@planc.scenario(
     PLAN,
     planc.text(planc.var("lost"), " of five nodes fail at once"),
     clusters=[store],
@@ -136,19 +178,33 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
     timeout=60.0,
     needs=["crash"],
 )
-@planc.for_values("lost", [1, 2])  # :68
+# ^
+@planc.for_values("lost", [1, 2])
 async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -> None:
-    async with s.run(archive):  # :73
+
+    # > run archive
+    async with s.run(archive):
         pass
-    await s.do(planc.crash(planc.any_of(lost, store)))  # :74
-    async with s.run(traffic, seconds=3.0):  # :75
+
+    # > crash any lost of store
+    await s.do(planc.crash(planc.any_of(lost, store)))
+
+    # > run traffic for 3s
+    async with s.run(traffic, seconds=3.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :76
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :77
-    await s.expect(planc.availability() >= planc.quantity("95%"))  # :78
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 95%
+    await s.expect(planc.availability() >= planc.quantity("95%"))
 
 
-@planc.scenario(  # :81
+# > scenario "nodes fail one after the other until too few are left" {
+@planc.scenario(
     PLAN,
     "nodes fail one after the other until too few are left",
     clusters=[store],
@@ -160,20 +216,34 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
 async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(archive):  # :86
+
+    # > run archive
+    async with s.run(archive):
         pass
-    await s.do(planc.crash(planc.node(store, "n1")))  # :87
-    await s.eventually(  # :88
+
+    # > crash n1
+    await s.do(planc.crash(planc.node(store, "n1")))
+
+    # > eventually within 10s sum(running(store).status.copies) == 120
+    await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
     )
-    await s.do(planc.crash(planc.node(store, "n2")))  # :89
-    await s.eventually(  # :90
+
+    # > crash n2
+    await s.do(planc.crash(planc.node(store, "n2")))
+
+    # > eventually within 10s sum(running(store).status.copies) == 120
+    await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
     )
-    await s.do(planc.crash(planc.node(store, "n3")))  # :91
-    await s.expect(  # :92
+
+    # > crash n3
+    await s.do(planc.crash(planc.node(store, "n3")))
+
+    # > expect call blocks.write("shelf-0", "too few") on n4 fails
+    await s.expect(
         planc.fails(
             planc.do_call(
                 volumes.blocks,
@@ -184,11 +254,16 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
             ),
         ),
     )
-    await s.do(planc.start(planc.node(store, "n1")))  # :93
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :94
+
+    # > start n1
+    await s.do(planc.start(planc.node(store, "n1")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :97
+# > scenario "a node that joins takes its share" {
+@planc.scenario(
     PLAN,
     "a node that joins takes its share",
     covers=["st-rereplicate"],
@@ -197,18 +272,26 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     needs=["start"],
 )
 async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
-    store = await s.cluster(  # :102
+
+    # > cluster store {
+    store = await s.cluster(
         "store",
         planc.nodes(4, volumes.volume),
         planc.nodes(1, volumes.volume, name="late", spare=True),
     )
-    async with s.run(archive):  # :107
+
+    # > run archive
+    async with s.run(archive):
         pass
-    await s.expect(  # :108
-        planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
-    )
-    await s.do(planc.start(planc.node(store, "late")))  # :109
-    await s.eventually(  # :110
+
+    # > expect sum(running(store).status.copies) == 120
+    await s.expect(planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120)
+
+    # > start late
+    await s.do(planc.start(planc.node(store, "late")))
+
+    # > eventually within 10s late.status.copies >= 12 and sum(running(store)...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "late"))["copies"] >= 12,
             planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
@@ -217,7 +300,8 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     )
 
 
-@planc.scenario(  # :113
+# > scenario "flipped bits are detected and repaired from another node" {
+@planc.scenario(
     PLAN,
     "flipped bits are detected and repaired from another node",
     clusters=[store],
@@ -229,12 +313,22 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
 async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(archive):  # :118
+
+    # > run archive
+    async with s.run(archive):
         pass
-    await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))  # :119
-    await s.do(planc.corrupt(planc.links_of(store), planc.quantity("2%")))  # :120
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :121
-    await s.eventually(  # :122
+
+    # > flip 40 bits in "blocks/*" of n1
+    await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))
+
+    # > corrupt 2% on links of store
+    await s.do(planc.corrupt(planc.links_of(store), planc.quantity("2%")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > eventually within 10s sum(nodes(store).status.damaged) == 0
+    await s.eventually(
         planc.sum_(planc.status_of(planc.nodes_of(store))["damaged"]) == 0,
         within=10.0,
     )

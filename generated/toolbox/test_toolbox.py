@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A program is started, configured, queried and monitored" {
+PLAN = planc.plan(
     "A program is started, configured, queried and monitored",
     source="plans/toolbox/toolbox.plan",
     owner="test tools",
     tags=["local"],
     severity="low",
     about="Shows features that need real processes: commands, environment variables, files and memory use.",
-    version=3,
+    version=4,
 )
 
 greeter = planc.library("systems/greeter.py")
 
-door = planc.cluster(  # :10
+# > cluster door {
+door = planc.cluster(
     "door",
     planc.nodes(2, greeter.greeter),
     set={"greeting": "good morning"},
 )
 
-guests = planc.workload(  # :15
+# > workload guests on door {
+guests = planc.workload(
     "guests",
     on=door,
     client=greeter.guest,
@@ -32,7 +35,8 @@ guests = planc.workload(  # :15
 )
 
 
-@planc.scenario(  # :22
+# > scenario "it greets by name" {
+@planc.scenario(
     PLAN,
     "it greets by name",
     clusters=[door],
@@ -41,41 +45,63 @@ guests = planc.workload(  # :15
     only_on=["local", "docker"],
 )
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)  # :27
-    said = await s.call(greeter.guest, "greet", on=planc.node(door, "n1"))  # :28
-    await s.expect(said == "good morning, n1 of door!")  # :29
-    await s.expect(planc.contains(planc.upper(said), "MORNING"))  # :30
-    await s.expect(planc.file(planc.node(door, "n1"), "was-set-up") == "n1")  # :31
-    await s.expect(  # :32
+
+    # > wait until count(running(door)) == 2 within 5s
+    await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)
+
+    # > let said = call hall.guest.greet() on n1
+    said = await s.call(greeter.guest, "greet", on=planc.node(door, "n1"))
+
+    # > expect said == "good morning, n1 of door!"
+    await s.expect(said == "good morning, n1 of door!")
+
+    # > expect upper(said) contains "MORNING"
+    await s.expect(planc.contains(planc.upper(said), "MORNING"))
+
+    # > expect file(n1, "was-set-up") == "n1"
+    await s.expect(planc.file(planc.node(door, "n1"), "was-set-up") == "n1")
+
+    # > expect json(file(n2, "greeter.json")).name == "n2 of door"
+    await s.expect(
         planc.json_(
             planc.file(planc.node(door, "n2"), "greeter.json"),
         )["name"]
         == "n2 of door",
     )
-    await s.expect(planc.unbase64(planc.base64("hello")) == "hello")  # :33
-    await s.expect(  # :34
+
+    # > expect unbase64(base64("hello")) == "hello"
+    await s.expect(planc.unbase64(planc.base64("hello")) == "hello")
+
+    # > expect endpoint(n1, http) == "{n1.ip}:8080"
+    await s.expect(
         planc.endpoint(
             planc.node(door, "n1"),
             "http",
         )
         == planc.text(planc.node(door, "n1")["ip"], ":8080"),
     )
-    listed = await s.exec(  # :36
+
+    # > let listed = exec "ls {n1.data}" on n1
+    listed = await s.exec(
         planc.text("ls ", planc.node(door, "n1")["data"]),
         on=planc.node(door, "n1"),
     )
-    await s.expect(listed["exit"] == 0)  # :37
-    await s.expect(planc.contains(listed["output"], "greeter.json"))  # :38
-    echoed = await s.call(  # :39
-        greeter.shell,
-        "say",
-        "twice",
-        on=planc.node(door, "n1"),
-    )
-    await s.expect(planc.contains(planc.text_of(echoed), "twice"))  # :40
+
+    # > expect listed.exit == 0
+    await s.expect(listed["exit"] == 0)
+
+    # > expect listed.output contains "greeter.json"
+    await s.expect(planc.contains(listed["output"], "greeter.json"))
+
+    # > let echoed = call hall.shell.say("twice") on n1
+    echoed = await s.call(greeter.shell, "say", "twice", on=planc.node(door, "n1"))
+
+    # > expect text(echoed) contains "twice"
+    await s.expect(planc.contains(planc.text_of(echoed), "twice"))
 
 
-@planc.scenario(  # :43
+# > scenario "greeting leaks neither memory nor files" {
+@planc.scenario(
     PLAN,
     "greeting leaks neither memory nor files",
     clusters=[door],
@@ -84,19 +110,34 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     needs=["memory_growth", "open_files_of", "restart"],
 )
 async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> None:
-    async with s.run(guests, seconds=6.0) as run:  # :48
-        run.at(3.0, planc.restart(planc.node(door, "n2")))  # :49
-    await s.expect(planc.throughput() >= 8.0)  # :52
-    await s.expect(planc.metric(planc.node(door, "n1"), "greetings_total") > 0)  # :53
-    await s.expect(  # :54
-        planc.memory(planc.node(door, "n1")) < planc.quantity("200MB"),
-    )
-    await s.expect(planc.open_files(planc.node(door, "n1")) < 200)  # :55
-    await s.expect(  # :56
+
+    # > run guests for 6s {
+    async with s.run(guests, seconds=6.0) as run:
+        # > at 3s restart n2
+        run.at(3.0, planc.restart(planc.node(door, "n2")))
+
+    # > expect throughput >= 8/s
+    await s.expect(planc.throughput() >= 8.0)
+
+    # > expect metric(n1, "greetings_total") > 0
+    await s.expect(planc.metric(planc.node(door, "n1"), "greetings_total") > 0)
+
+    # > expect memory(n1) < 200MB
+    await s.expect(planc.memory(planc.node(door, "n1")) < planc.quantity("200MB"))
+
+    # > expect open_files(n1) < 200
+    await s.expect(planc.open_files(planc.node(door, "n1")) < 200)
+
+    # > expect memory growth of n1 < 50MiB
+    await s.expect(
         planc.memory_growth(planc.node(door, "n1")) < planc.quantity("50MiB"),
     )
-    await s.expect(planc.open_files_of(planc.node(door, "n1")) < 200)  # :57
-    await s.expect(  # :58
-        planc.error_rate(window=planc.after_heal()) < planc.quantity("5%"),
-    )
-    await s.expect(planc.distinct(planc.sorted_([3, 1, 3])) == [1, 3])  # :59
+
+    # > expect open files of n1 < 200
+    await s.expect(planc.open_files_of(planc.node(door, "n1")) < 200)
+
+    # > expect error rate after heal < 5%
+    await s.expect(planc.error_rate(window=planc.after_heal()) < planc.quantity("5%"))
+
+    # > expect distinct(sorted([3, 1, 3])) == [1, 3]
+    await s.expect(planc.distinct(planc.sorted_([3, 1, 3])) == [1, 3])

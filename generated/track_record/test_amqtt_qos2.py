@@ -4,34 +4,41 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "amqtt 0.12.1 loses a QoS 2 message on a live connection" {
+PLAN = planc.plan(
     "amqtt 0.12.1 loses a QoS 2 message on a live connection",
     source="plans/track_record/amqtt_qos2.plan",
     owner="platform team",
     tags=["track-record", "packages"],
     severity="high",
     about="The broker discards a message whose PUBREC takes more than 5 s.",
-    version=3,
+    version=4,
 )
 
 amqtt = planc.library("systems/packages/amqtt.py")
 
-bus = planc.cluster(  # :12
+# > cluster bus {
+bus = planc.cluster(
     "bus",
     planc.nodes(1, amqtt.broker, name="broker"),
     planc.nodes(1, amqtt.app),
 )
 
-traffic = planc.workload(  # :17
+# > workload traffic on bus {
+traffic = planc.workload(
     "traffic",
     on=bus,
     client=amqtt.messages,
     clients=16,
     rate=20.0,
-    mix={"enqueue": 0.4, "dequeue": 0.6},
+    mix={
+        "enqueue": 0.4,
+        "dequeue": 0.6,
+    },
 )
 
-drain = planc.workload(  # :24
+# > workload drain on bus {
+drain = planc.workload(
     "drain",
     on=bus,
     client=amqtt.messages,
@@ -41,7 +48,8 @@ drain = planc.workload(  # :24
 )
 
 
-@planc.scenario(  # :31
+# > scenario "a partition of more than five seconds loses a message" {
+@planc.scenario(
     PLAN,
     "a partition of more than five seconds loses a message",
     clusters=[bus],
@@ -51,11 +59,14 @@ drain = planc.workload(  # :24
 async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=12.0) as run:  # :34
-        run.do(  # :35
-            planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")),
-        )
-        run.at(  # :36
+
+    # > run traffic for 12s {
+    async with s.run(traffic, seconds=12.0) as run:
+        # > slow links of all of bus by 200ms
+        run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
+
+        # > at 2s partition n1 -> broker for 7s
+        run.at(
             2.0,
             planc.partition_one_way(
                 planc.node(bus, "n1"),
@@ -63,13 +74,20 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
                 seconds=7.0,
             ),
         )
-    await s.wait(10.0)  # :39
-    async with s.run(drain, seconds=8.0):  # :40
+
+    # > wait 10s
+    await s.wait(10.0)
+
+    # > run drain for 8s
+    async with s.run(drain, seconds=8.0):
         pass
-    await s.expect(planc.history().is_not("exactly-once"))  # :41
+
+    # > expect history is not exactly-once
+    await s.expect(planc.history().is_not("exactly-once"))
 
 
-@planc.scenario(  # :44
+# > scenario "control: a shorter partition loses nothing" {
+@planc.scenario(
     PLAN,
     "control: a shorter partition loses nothing",
     clusters=[bus],
@@ -77,11 +95,14 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     needs=["partition_one_way", "slow"],
 )
 async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=12.0) as run:  # :47
-        run.do(  # :48
-            planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")),
-        )
-        run.at(  # :49
+
+    # > run traffic for 12s {
+    async with s.run(traffic, seconds=12.0) as run:
+        # > slow links of all of bus by 200ms
+        run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
+
+        # > at 2s partition n1 -> broker for 2s
+        run.at(
             2.0,
             planc.partition_one_way(
                 planc.node(bus, "n1"),
@@ -89,7 +110,13 @@ async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> N
                 seconds=2.0,
             ),
         )
-    await s.wait(10.0)  # :52
-    async with s.run(drain, seconds=8.0):  # :53
+
+    # > wait 10s
+    await s.wait(10.0)
+
+    # > run drain for 8s
+    async with s.run(drain, seconds=8.0):
         pass
-    await s.expect(planc.history().is_("exactly-once"))  # :54
+
+    # > expect history is exactly-once
+    await s.expect(planc.history().is_("exactly-once"))

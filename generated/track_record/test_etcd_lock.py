@@ -4,52 +4,64 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a ho...
+PLAN = planc.plan(
     "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a holder that was paused",
     source="plans/track_record/etcd_lock.plan",
     owner="storage team",
     tags=["track-record", "etcd", "lock"],
     severity="critical",
     about="https://jepsen.io/analyses/etcd-3.4.3 and https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-    version=3,
+    version=4,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 locker = planc.library("systems/locker.py")
 
-trusting = planc.cluster(  # :11
+# > cluster trusting {
+trusting = planc.cluster(
     "trusting",
     planc.nodes(1, etcd_versions.etcd_3_5_1, name="etcd"),
     planc.nodes(3, locker.locker, name="w"),
 )
 
-fenced = planc.cluster(  # :16
+# > cluster fenced {
+fenced = planc.cluster(
     "fenced",
     planc.nodes(1, etcd_versions.etcd_3_5_1, name="etcd"),
     planc.nodes(3, locker.locker, name="w"),
     set={"fenced": True},
 )
 
-counting = planc.workload(  # :22
+# > workload counting on trusting {
+counting = planc.workload(
     "counting",
     on=trusting,
     client=locker.numbers,
     clients=6,
     think=planc.quantity("50ms"),
-    mix={"increment": 0.6, "read": 0.4},
+    mix={
+        "increment": 0.6,
+        "read": 0.4,
+    },
 )
 
-fenced_counting = planc.workload(  # :29
+# > workload fenced_counting on fenced {
+fenced_counting = planc.workload(
     "fenced_counting",
     on=fenced,
     client=locker.numbers,
     clients=6,
     think=planc.quantity("50ms"),
-    mix={"increment": 0.6, "read": 0.4},
+    mix={
+        "increment": 0.6,
+        "read": 0.4,
+    },
 )
 
 
-@planc.scenario(  # :36
+# > scenario "a paused lock holder overwrites the updates of others" {
+@planc.scenario(
     PLAN,
     "a paused lock holder overwrites the updates of others",
     clusters=[trusting],
@@ -61,14 +73,24 @@ fenced_counting = planc.workload(  # :29
 async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(counting, seconds=14.0) as run:  # :41
-        run.at(1.0, planc.pause(planc.leader(trusting), seconds=3.0))  # :42
-        run.at(5.0, planc.pause(planc.leader(trusting), seconds=3.0))  # :43
-        run.at(9.0, planc.pause(planc.leader(trusting), seconds=3.0))  # :44
-    await s.expect(planc.history().is_not("counter-total"))  # :47
+
+    # > run counting for 14s {
+    async with s.run(counting, seconds=14.0) as run:
+        # > at 1s pause leader(trusting) for 3s
+        run.at(1.0, planc.pause(planc.leader(trusting), seconds=3.0))
+
+        # > at 5s pause leader(trusting) for 3s
+        run.at(5.0, planc.pause(planc.leader(trusting), seconds=3.0))
+
+        # > at 9s pause leader(trusting) for 3s
+        run.at(9.0, planc.pause(planc.leader(trusting), seconds=3.0))
+
+    # > expect history is not counter-total
+    await s.expect(planc.history().is_not("counter-total"))
 
 
-@planc.scenario(  # :50
+# > scenario "control: a holder whose writes are guarded by the lock over...
+@planc.scenario(
     PLAN,
     "control: a holder whose writes are guarded by the lock overwrites nothing",
     clusters=[fenced],
@@ -80,9 +102,20 @@ async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
 async def test_control_a_holder_whose_writes_are_guarded_by_the_lock(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(fenced_counting, seconds=14.0) as run:  # :55
-        run.at(1.0, planc.pause(planc.leader(fenced), seconds=3.0))  # :56
-        run.at(5.0, planc.pause(planc.leader(fenced), seconds=3.0))  # :57
-        run.at(9.0, planc.pause(planc.leader(fenced), seconds=3.0))  # :58
-    await s.expect(planc.history().is_("counter-total"))  # :61
-    await s.expect(planc.goodput(of="increment") > 0.0)  # :62
+
+    # > run fenced_counting for 14s {
+    async with s.run(fenced_counting, seconds=14.0) as run:
+        # > at 1s pause leader(fenced) for 3s
+        run.at(1.0, planc.pause(planc.leader(fenced), seconds=3.0))
+
+        # > at 5s pause leader(fenced) for 3s
+        run.at(5.0, planc.pause(planc.leader(fenced), seconds=3.0))
+
+        # > at 9s pause leader(fenced) for 3s
+        run.at(9.0, planc.pause(planc.leader(fenced), seconds=3.0))
+
+    # > expect history is counter-total
+    await s.expect(planc.history().is_("counter-total"))
+
+    # > expect goodput of increment > 0/s
+    await s.expect(planc.goodput(of="increment") > 0.0)

@@ -4,46 +4,60 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd's documentation: serializable reads may be stale" {
+PLAN = planc.plan(
     "etcd's documentation: serializable reads may be stale",
     source="plans/track_record/etcd_reads.plan",
     owner="storage team",
     tags=["track-record", "etcd", "reads"],
     severity="high",
     about="https://etcd.io/docs/v3.5/learning/api_guarantees/: a member serves serializable reads from its local state, without a quorum.",
-    version=3,
+    version=4,
 )
 
 etcd = planc.library("../_planc/etcd.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, etcd.etcd),
-    set={"heartbeat_ms": 50, "election_ms": 300},
+    set={
+        "heartbeat_ms": 50,
+        "election_ms": 300,
+    },
 )
 
-serializable = planc.workload(  # :16
+# > workload serializable on store {
+serializable = planc.workload(
     "serializable",
     on=store,
     client=etcd.serializable_kv,
     clients=6,
     think=planc.quantity("60ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(4, "uniform"),
 )
 
-linearizable = planc.workload(  # :24
+# > workload linearizable on store {
+linearizable = planc.workload(
     "linearizable",
     on=store,
     client=etcd.kv,
     clients=6,
     think=planc.quantity("60ms"),
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(4, "uniform"),
 )
 
 
-@planc.scenario(  # :32
+# > scenario "an isolated member serves stale reads" {
+@planc.scenario(
     PLAN,
     "an isolated member serves stale reads",
     clusters=[store],
@@ -53,9 +67,14 @@ linearizable = planc.workload(  # :24
     needs=["partition"],
 )
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :37
-    async with s.run(serializable, seconds=8.0) as run:  # :38
-        run.at(  # :39
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run serializable for 8s {
+    async with s.run(serializable, seconds=8.0) as run:
+        # > at 2s partition any 1 of followers(store) | others for 4s
+        run.at(
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -63,12 +82,19 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :42
-    await s.expect(planc.history().is_not("linearizable"))  # :43
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :44
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :47
+# > scenario "control: linearizable reads of the same schedule are up to ...
+@planc.scenario(
     PLAN,
     "control: linearizable reads of the same schedule are up to date",
     clusters=[store],
@@ -80,9 +106,14 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)  # :52
-    async with s.run(linearizable, seconds=8.0) as run:  # :53
-        run.at(  # :54
+
+    # > wait until count(leaders(store)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > run linearizable for 8s {
+    async with s.run(linearizable, seconds=8.0) as run:
+        # > at 2s partition any 1 of followers(store) | others for 4s
+        run.at(
             2.0,
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
@@ -90,6 +121,12 @@ async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
                 seconds=4.0,
             ),
         )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)  # :57
-    await s.expect(planc.history().is_("linearizable"))  # :58
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :59
+
+    # > eventually within 10s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,25 +4,39 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd issue 14370: a single member acknowledges writes that are ...
+PLAN = planc.plan(
     "etcd issue 14370: a single member acknowledges writes that are not yet in its log",
     source="plans/track_record/etcd_single_member.plan",
     owner="storage team",
     tags=["track-record", "etcd", "disk"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/14370, fixed in 3.5.5 and 3.4.21. A slow disk widens the window to the duration of a sync.",
-    version=3,
+    version=4,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 
-wheel = planc.cluster("wheel", planc.nodes(1, etcd_versions.etcd_3_5_1))  # :12
+# > cluster wheel {
+wheel = planc.cluster(
+    "wheel",
+    planc.nodes(1, etcd_versions.etcd_3_5_1),
+)
 
-debian = planc.cluster("debian", planc.nodes(1, etcd_versions.etcd_3_4_23))  # :16
+# > cluster debian {
+debian = planc.cluster(
+    "debian",
+    planc.nodes(1, etcd_versions.etcd_3_4_23),
+)
 
-fixed = planc.cluster("fixed", planc.nodes(1, etcd_versions.etcd_3_5_21))  # :20
+# > cluster fixed {
+fixed = planc.cluster(
+    "fixed",
+    planc.nodes(1, etcd_versions.etcd_3_5_21),
+)
 
-on_wheel = planc.workload(  # :24
+# > workload on_wheel on wheel {
+on_wheel = planc.workload(
     "on_wheel",
     on=wheel,
     client=etcd_versions.keys,
@@ -32,7 +46,8 @@ on_wheel = planc.workload(  # :24
     keys=planc.keys(1000, "sequential"),
 )
 
-on_debian = planc.workload(  # :32
+# > workload on_debian on debian {
+on_debian = planc.workload(
     "on_debian",
     on=debian,
     client=etcd_versions.keys,
@@ -42,7 +57,8 @@ on_debian = planc.workload(  # :32
     keys=planc.keys(1000, "sequential"),
 )
 
-on_fixed = planc.workload(  # :40
+# > workload on_fixed on fixed {
+on_fixed = planc.workload(
     "on_fixed",
     on=fixed,
     client=etcd_versions.keys,
@@ -53,7 +69,8 @@ on_fixed = planc.workload(  # :40
 )
 
 
-@planc.scenario(  # :48
+# > scenario "etcd 3.5.1 loses an acknowledged write in a power loss" {
+@planc.scenario(
     PLAN,
     "etcd 3.5.1 loses an acknowledged write in a power loss",
     clusters=[wheel],
@@ -64,21 +81,34 @@ on_fixed = planc.workload(  # :40
 async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(on_wheel, seconds=1.0):  # :52
+
+    # > run on_wheel for 1s
+    async with s.run(on_wheel, seconds=1.0):
         pass
-    await s.wait(1.0)  # :53
-    await s.do(planc.slow_disk(planc.node(wheel, "n1"), 10.0))  # :54
-    async with s.run(on_wheel, seconds=2.0) as run:  # :55
-        run.at(1.0, planc.lose_unsynced(planc.node(wheel, "n1")))  # :56
-    await s.do(planc.heal())  # :58
-    await s.eventually(  # :60
-        planc.status_of(planc.node(wheel, "n1"))["leads"],
-        within=15.0,
-    )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :61
+
+    # > wait 1s
+    await s.wait(1.0)
+
+    # > slow disk of n1 by 10s
+    await s.do(planc.slow_disk(planc.node(wheel, "n1"), 10.0))
+
+    # > run on_wheel for 2s {
+    async with s.run(on_wheel, seconds=2.0) as run:
+        # > at 1s lose unsynced writes of n1
+        run.at(1.0, planc.lose_unsynced(planc.node(wheel, "n1")))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 15s n1.status.leads
+    await s.eventually(planc.status_of(planc.node(wheel, "n1"))["leads"], within=15.0)
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :64
+# > scenario "control: etcd 3.4.23 acknowledges only synced writes" {
+@planc.scenario(
     PLAN,
     "control: etcd 3.4.23 acknowledges only synced writes",
     clusters=[debian],
@@ -89,21 +119,34 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
 async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(on_debian, seconds=1.0):  # :68
+
+    # > run on_debian for 1s
+    async with s.run(on_debian, seconds=1.0):
         pass
-    await s.wait(1.0)  # :69
-    await s.do(planc.slow_disk(planc.node(debian, "n1"), 10.0))  # :70
-    async with s.run(on_debian, seconds=2.0) as run:  # :71
-        run.at(1.0, planc.lose_unsynced(planc.node(debian, "n1")))  # :72
-    await s.do(planc.heal())  # :74
-    await s.eventually(  # :76
-        planc.status_of(planc.node(debian, "n1"))["leads"],
-        within=15.0,
-    )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :77
+
+    # > wait 1s
+    await s.wait(1.0)
+
+    # > slow disk of n1 by 10s
+    await s.do(planc.slow_disk(planc.node(debian, "n1"), 10.0))
+
+    # > run on_debian for 2s {
+    async with s.run(on_debian, seconds=2.0) as run:
+        # > at 1s lose unsynced writes of n1
+        run.at(1.0, planc.lose_unsynced(planc.node(debian, "n1")))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 15s n1.status.leads
+    await s.eventually(planc.status_of(planc.node(debian, "n1"))["leads"], within=15.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :80
+# > scenario "control: etcd 3.5.21 acknowledges only synced writes" {
+@planc.scenario(
     PLAN,
     "control: etcd 3.5.21 acknowledges only synced writes",
     clusters=[fixed],
@@ -114,15 +157,27 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
 async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(on_fixed, seconds=1.0):  # :84
+
+    # > run on_fixed for 1s
+    async with s.run(on_fixed, seconds=1.0):
         pass
-    await s.wait(1.0)  # :85
-    await s.do(planc.slow_disk(planc.node(fixed, "n1"), 10.0))  # :86
-    async with s.run(on_fixed, seconds=2.0) as run:  # :87
-        run.at(1.0, planc.lose_unsynced(planc.node(fixed, "n1")))  # :88
-    await s.do(planc.heal())  # :90
-    await s.eventually(  # :92
-        planc.status_of(planc.node(fixed, "n1"))["leads"],
-        within=15.0,
-    )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
+
+    # > wait 1s
+    await s.wait(1.0)
+
+    # > slow disk of n1 by 10s
+    await s.do(planc.slow_disk(planc.node(fixed, "n1"), 10.0))
+
+    # > run on_fixed for 2s {
+    async with s.run(on_fixed, seconds=2.0) as run:
+        # > at 1s lose unsynced writes of n1
+        run.at(1.0, planc.lose_unsynced(planc.node(fixed, "n1")))
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > eventually within 15s n1.status.leads
+    await s.eventually(planc.status_of(planc.node(fixed, "n1"))["leads"], within=15.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,25 +4,39 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd issue 13766: a killed member skips entries that the others...
+PLAN = planc.plan(
     "etcd issue 13766: a killed member skips entries that the others have applied",
     source="plans/track_record/etcd_skipped.plan",
     owner="storage team",
     tags=["track-record", "etcd", "replicas"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/13766, 3.5.0 to 3.5.2: the index is stored before the entry that it refers to.",
-    version=3,
+    version=4,
 )
 
 etcd_members = planc.library("systems/etcd_members.py")
 
-wheel = planc.cluster("wheel", planc.nodes(3, etcd_members.member_3_5_1))  # :12
+# > cluster wheel {
+wheel = planc.cluster(
+    "wheel",
+    planc.nodes(3, etcd_members.member_3_5_1),
+)
 
-debian = planc.cluster("debian", planc.nodes(3, etcd_members.member_3_4_23))  # :16
+# > cluster debian {
+debian = planc.cluster(
+    "debian",
+    planc.nodes(3, etcd_members.member_3_4_23),
+)
 
-fixed = planc.cluster("fixed", planc.nodes(3, etcd_members.member_3_5_21))  # :20
+# > cluster fixed {
+fixed = planc.cluster(
+    "fixed",
+    planc.nodes(3, etcd_members.member_3_5_21),
+)
 
-puts_wheel = planc.workload(  # :24
+# > workload puts_wheel on wheel {
+puts_wheel = planc.workload(
     "puts_wheel",
     on=wheel,
     client=etcd_members.puts,
@@ -32,7 +46,8 @@ puts_wheel = planc.workload(  # :24
     keys=planc.keys(100, "uniform"),
 )
 
-audits_wheel = planc.workload(  # :32
+# > workload audits_wheel on wheel {
+audits_wheel = planc.workload(
     "audits_wheel",
     on=wheel,
     client=etcd_members.operator,
@@ -40,7 +55,8 @@ audits_wheel = planc.workload(  # :32
     mix={"hash": 1.0},
 )
 
-puts_debian = planc.workload(  # :38
+# > workload puts_debian on debian {
+puts_debian = planc.workload(
     "puts_debian",
     on=debian,
     client=etcd_members.puts,
@@ -50,7 +66,8 @@ puts_debian = planc.workload(  # :38
     keys=planc.keys(100, "uniform"),
 )
 
-audits_debian = planc.workload(  # :46
+# > workload audits_debian on debian {
+audits_debian = planc.workload(
     "audits_debian",
     on=debian,
     client=etcd_members.operator,
@@ -58,7 +75,8 @@ audits_debian = planc.workload(  # :46
     mix={"hash": 1.0},
 )
 
-puts_fixed = planc.workload(  # :52
+# > workload puts_fixed on fixed {
+puts_fixed = planc.workload(
     "puts_fixed",
     on=fixed,
     client=etcd_members.puts,
@@ -68,7 +86,8 @@ puts_fixed = planc.workload(  # :52
     keys=planc.keys(100, "uniform"),
 )
 
-audits_fixed = planc.workload(  # :60
+# > workload audits_fixed on fixed {
+audits_fixed = planc.workload(
     "audits_fixed",
     on=fixed,
     client=etcd_members.operator,
@@ -77,7 +96,8 @@ audits_fixed = planc.workload(  # :60
 )
 
 
-@planc.scenario(  # :66
+# > scenario "etcd 3.5.1 has the same applied index as the others but a l...
+@planc.scenario(
     PLAN,
     "etcd 3.5.1 has the same applied index as the others but a lower revision",
     clusters=[wheel],
@@ -88,26 +108,42 @@ audits_fixed = planc.workload(  # :60
 async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :70
-    victim = s.let("victim", planc.any_of(1, planc.followers(wheel)))  # :71
-    async with s.run(puts_wheel, audits_wheel, seconds=25.0) as run:  # :72
-        run.at(  # :73
+
+    # > wait until count(leaders(wheel)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
+
+    # > let victim = any 1 of followers(wheel)
+    victim = s.let("victim", planc.any_of(1, planc.followers(wheel)))
+
+    # > run puts_wheel, audits_wheel for 25s {
+    async with s.run(puts_wheel, audits_wheel, seconds=25.0) as run:
+        # > at 500ms slow disk of victim by 50ms for 24s
+        run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
         )
-        run.at(  # :74
+
+        # > at 2s repeat every 2500ms {
+        run.at(
             2.0,
             planc.repeat_every(
                 planc.quantity("2500ms"),
-                planc.crash(victim, seconds=planc.quantity("300ms")),  # :75
+                # > crash victim for 300ms
+                planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
-    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)  # :78
-    await s.eventually(  # :79
+
+    # > wait until count(leaders(wheel)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
+
+    # > eventually within 20s same(nodes(wheel).status.applied)
+    await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(wheel))["applied"]),
         within=20.0,
     )
-    await s.expect(  # :80
+
+    # > expect victim.status.revision < leader(wheel).status.revision
+    await s.expect(
         planc.status_of(
             victim,
         )["revision"]
@@ -115,7 +151,8 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     )
 
 
-@planc.scenario(  # :83
+# > scenario "control: etcd 3.4.23 has the same revision" {
+@planc.scenario(
     PLAN,
     "control: etcd 3.4.23 has the same revision",
     clusters=[debian],
@@ -124,31 +161,46 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     needs=["crash", "slow_disk"],
 )
 async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :87
-    victim = s.let("victim", planc.any_of(1, planc.followers(debian)))  # :88
-    async with s.run(puts_debian, audits_debian, seconds=25.0) as run:  # :89
-        run.at(  # :90
+
+    # > wait until count(leaders(debian)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
+
+    # > let victim = any 1 of followers(debian)
+    victim = s.let("victim", planc.any_of(1, planc.followers(debian)))
+
+    # > run puts_debian, audits_debian for 25s {
+    async with s.run(puts_debian, audits_debian, seconds=25.0) as run:
+        # > at 500ms slow disk of victim by 50ms for 24s
+        run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
         )
-        run.at(  # :91
+
+        # > at 2s repeat every 2500ms {
+        run.at(
             2.0,
             planc.repeat_every(
                 planc.quantity("2500ms"),
-                planc.crash(victim, seconds=planc.quantity("300ms")),  # :92
+                # > crash victim for 300ms
+                planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
-    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)  # :95
-    await s.eventually(  # :96
+
+    # > wait until count(leaders(debian)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
+
+    # > eventually within 20s same(nodes(debian).status.applied)
+    await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(debian))["applied"]),
         within=20.0,
     )
-    await s.expect(  # :97
-        planc.same(planc.status_of(planc.nodes_of(debian))["revision"]),
-    )
+
+    # > expect same(nodes(debian).status.revision)
+    await s.expect(planc.same(planc.status_of(planc.nodes_of(debian))["revision"]))
 
 
-@planc.scenario(  # :100
+# > scenario "control: etcd 3.5.21 has the same revision" {
+@planc.scenario(
     PLAN,
     "control: etcd 3.5.21 has the same revision",
     clusters=[fixed],
@@ -157,25 +209,39 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     needs=["crash", "slow_disk"],
 )
 async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)  # :104
-    victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))  # :105
-    async with s.run(puts_fixed, audits_fixed, seconds=25.0) as run:  # :106
-        run.at(  # :107
+
+    # > wait until count(leaders(fixed)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
+
+    # > let victim = any 1 of followers(fixed)
+    victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))
+
+    # > run puts_fixed, audits_fixed for 25s {
+    async with s.run(puts_fixed, audits_fixed, seconds=25.0) as run:
+        # > at 500ms slow disk of victim by 50ms for 24s
+        run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("50ms"), seconds=24.0),
         )
-        run.at(  # :108
+
+        # > at 2s repeat every 2500ms {
+        run.at(
             2.0,
             planc.repeat_every(
                 planc.quantity("2500ms"),
-                planc.crash(victim, seconds=planc.quantity("300ms")),  # :109
+                # > crash victim for 300ms
+                planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
-    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)  # :112
-    await s.eventually(  # :113
+
+    # > wait until count(leaders(fixed)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
+
+    # > eventually within 20s same(nodes(fixed).status.applied)
+    await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(fixed))["applied"]),
         within=20.0,
     )
-    await s.expect(  # :114
-        planc.same(planc.status_of(planc.nodes_of(fixed))["revision"]),
-    )
+
+    # > expect same(nodes(fixed).status.revision)
+    await s.expect(planc.same(planc.status_of(planc.nodes_of(fixed))["revision"]))

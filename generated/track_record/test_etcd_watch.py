@@ -4,26 +4,40 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "etcd issue 18089: a watch misses a DELETE at the compaction rev...
+PLAN = planc.plan(
     "etcd issue 18089: a watch misses a DELETE at the compaction revision",
     source="plans/track_record/etcd_watch.plan",
     owner="storage team",
     tags=["track-record", "etcd", "watch"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/18089, found in June and fixed in August 2024. Caches keep deleted keys.",
-    version=3,
+    version=4,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
 
-wheel = planc.cluster("wheel", planc.nodes(1, etcd_versions.etcd_3_5_1))  # :12
+# > cluster wheel {
+wheel = planc.cluster(
+    "wheel",
+    planc.nodes(1, etcd_versions.etcd_3_5_1),
+)
 
-debian = planc.cluster("debian", planc.nodes(1, etcd_versions.etcd_3_4_23))  # :16
+# > cluster debian {
+debian = planc.cluster(
+    "debian",
+    planc.nodes(1, etcd_versions.etcd_3_4_23),
+)
 
-fixed = planc.cluster("fixed", planc.nodes(1, etcd_versions.etcd_3_5_21))  # :20
+# > cluster fixed {
+fixed = planc.cluster(
+    "fixed",
+    planc.nodes(1, etcd_versions.etcd_3_5_21),
+)
 
 
-@planc.scenario(  # :24
+# > scenario "etcd 3.5.1 drops the DELETE" {
+@planc.scenario(
     PLAN,
     "etcd 3.5.1 drops the DELETE",
     clusters=[wheel],
@@ -32,11 +46,21 @@ fixed = planc.cluster("fixed", planc.nodes(1, etcd_versions.etcd_3_5_21))  # :20
     user_code=[etcd_versions.watcher],
 )
 async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
-    await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)  # :28
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)  # :29
-    await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)  # :30
-    await s.call(etcd_versions.keys, "compact", deleted, on=wheel)  # :31
-    events = await s.call(  # :32
+
+    # > call keys.write("pod", "first") on wheel
+    await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
+
+    # > let deleted = call keys.delete("pod") on wheel
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)
+
+    # > call keys.write("pod", "second") on wheel
+    await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
+
+    # > call keys.compact(deleted) on wheel
+    await s.call(etcd_versions.keys, "compact", deleted, on=wheel)
+
+    # > let events = call watcher.watch("pod", deleted, "second") on wheel
+    events = await s.call(
         etcd_versions.watcher,
         "watch",
         "pod",
@@ -44,11 +68,16 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
         "second",
         on=wheel,
     )
-    await s.expect(planc.len_(events) == 1)  # :33
-    await s.expect(events[0]["value"] == "second")  # :34
+
+    # > expect len(events) == 1
+    await s.expect(planc.len_(events) == 1)
+
+    # > expect events[0].value == "second"
+    await s.expect(events[0]["value"] == "second")
 
 
-@planc.scenario(  # :37
+# > scenario "etcd 3.4.23 drops the DELETE" {
+@planc.scenario(
     PLAN,
     "etcd 3.4.23 drops the DELETE",
     clusters=[debian],
@@ -57,11 +86,21 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     user_code=[etcd_versions.watcher],
 )
 async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
-    await s.call(etcd_versions.keys, "write", "pod", "first", on=debian)  # :41
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=debian)  # :42
-    await s.call(etcd_versions.keys, "write", "pod", "second", on=debian)  # :43
-    await s.call(etcd_versions.keys, "compact", deleted, on=debian)  # :44
-    events = await s.call(  # :45
+
+    # > call keys.write("pod", "first") on debian
+    await s.call(etcd_versions.keys, "write", "pod", "first", on=debian)
+
+    # > let deleted = call keys.delete("pod") on debian
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=debian)
+
+    # > call keys.write("pod", "second") on debian
+    await s.call(etcd_versions.keys, "write", "pod", "second", on=debian)
+
+    # > call keys.compact(deleted) on debian
+    await s.call(etcd_versions.keys, "compact", deleted, on=debian)
+
+    # > let events = call watcher.watch("pod", deleted, "second") on debian
+    events = await s.call(
         etcd_versions.watcher,
         "watch",
         "pod",
@@ -69,11 +108,16 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
         "second",
         on=debian,
     )
-    await s.expect(planc.len_(events) == 1)  # :46
-    await s.expect(events[0]["value"] == "second")  # :47
+
+    # > expect len(events) == 1
+    await s.expect(planc.len_(events) == 1)
+
+    # > expect events[0].value == "second"
+    await s.expect(events[0]["value"] == "second")
 
 
-@planc.scenario(  # :50
+# > scenario "control: etcd 3.5.21 delivers the DELETE" {
+@planc.scenario(
     PLAN,
     "control: etcd 3.5.21 delivers the DELETE",
     clusters=[fixed],
@@ -82,11 +126,21 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     user_code=[etcd_versions.watcher],
 )
 async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> None:
-    await s.call(etcd_versions.keys, "write", "pod", "first", on=fixed)  # :54
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=fixed)  # :55
-    await s.call(etcd_versions.keys, "write", "pod", "second", on=fixed)  # :56
-    await s.call(etcd_versions.keys, "compact", deleted, on=fixed)  # :57
-    events = await s.call(  # :58
+
+    # > call keys.write("pod", "first") on fixed
+    await s.call(etcd_versions.keys, "write", "pod", "first", on=fixed)
+
+    # > let deleted = call keys.delete("pod") on fixed
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=fixed)
+
+    # > call keys.write("pod", "second") on fixed
+    await s.call(etcd_versions.keys, "write", "pod", "second", on=fixed)
+
+    # > call keys.compact(deleted) on fixed
+    await s.call(etcd_versions.keys, "compact", deleted, on=fixed)
+
+    # > let events = call watcher.watch("pod", deleted, "second") on fixed
+    events = await s.call(
         etcd_versions.watcher,
         "watch",
         "pod",
@@ -94,12 +148,19 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
         "second",
         on=fixed,
     )
-    await s.expect(planc.len_(events) == 2)  # :59
-    await s.expect(events[0]["type"] == "DELETE")  # :60
-    await s.expect(events[0]["revision"] == deleted)  # :61
+
+    # > expect len(events) == 2
+    await s.expect(planc.len_(events) == 2)
+
+    # > expect events[0].type == "DELETE"
+    await s.expect(events[0]["type"] == "DELETE")
+
+    # > expect events[0].revision == deleted
+    await s.expect(events[0]["revision"] == deleted)
 
 
-@planc.scenario(  # :64
+# > scenario "control: etcd 3.5.1 delivers a DELETE that is newer than th...
+@planc.scenario(
     PLAN,
     "control: etcd 3.5.1 delivers a DELETE that is newer than the compaction",
     clusters=[wheel],
@@ -110,11 +171,21 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
 async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
     s: planc.Scenario,
 ) -> None:
-    await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)  # :68
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)  # :69
-    await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)  # :70
-    await s.call(etcd_versions.keys, "compact", deleted - 1, on=wheel)  # :71
-    events = await s.call(  # :72
+
+    # > call keys.write("pod", "first") on wheel
+    await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
+
+    # > let deleted = call keys.delete("pod") on wheel
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)
+
+    # > call keys.write("pod", "second") on wheel
+    await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
+
+    # > call keys.compact(deleted - 1) on wheel
+    await s.call(etcd_versions.keys, "compact", deleted - 1, on=wheel)
+
+    # > let events = call watcher.watch("pod", deleted, "second") on wheel
+    events = await s.call(
         etcd_versions.watcher,
         "watch",
         "pod",
@@ -122,6 +193,12 @@ async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
         "second",
         on=wheel,
     )
-    await s.expect(planc.len_(events) == 2)  # :73
-    await s.expect(events[0]["type"] == "DELETE")  # :74
-    await s.expect(events[0]["revision"] == deleted)  # :75
+
+    # > expect len(events) == 2
+    await s.expect(planc.len_(events) == 2)
+
+    # > expect events[0].type == "DELETE"
+    await s.expect(events[0]["type"] == "DELETE")
+
+    # > expect events[0].revision == deleted
+    await s.expect(events[0]["revision"] == deleted)

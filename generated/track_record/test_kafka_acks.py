@@ -4,20 +4,22 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Kafka's documentation: a failover loses records with acks=1" {
+PLAN = planc.plan(
     "Kafka's documentation: a failover loses records with acks=1",
     source="plans/track_record/kafka_acks.plan",
     owner="messaging team",
     tags=["track-record", "kafka", "failover"],
     severity="high",
     about="https://github.com/apache/kafka/blob/trunk/clients/src/main/java/org/apache/kafka/clients/producer/ProducerConfig.java",
-    version=3,
+    version=4,
 )
 
 kafka = planc.library("../_planc/kafka.py")
 
 
-@planc.scenario(  # :12
+# > scenario "a partitioned leader loses the records that only it acknowl...
+@planc.scenario(
     PLAN,
     "a partitioned leader loses the records that only it acknowledged",
     timeout=300.0,
@@ -32,24 +34,34 @@ kafka = planc.library("../_planc/kafka.py")
 async def test_a_partitioned_leader_loses_the_records_that_only_it(
     s: planc.Scenario,
 ) -> None:
-    kafka_nodes = await s.cluster(  # :15
+
+    # > cluster kafka_nodes {
+    kafka_nodes = await s.cluster(
         "kafka_nodes",
         planc.nodes(3, kafka.kafka),
         set={"acks": "1"},
     )
-    async with s.run(kafka.kafka_load, seconds=25.0) as run:  # :20
-        run.at(  # :21
+
+    # > run kafka_load for 25s {
+    async with s.run(kafka.kafka_load, seconds=25.0) as run:
+        # > at 3s partition leader(kafka_nodes) | others for 15s
+        run.at(
             3.0,
             planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
         )
-    await s.eventually(  # :24
+
+    # > eventually within 1min count(leaders(kafka_nodes)) == 1
+    await s.eventually(
         planc.count(planc.leaders(kafka_nodes)) == 1,
         within=planc.quantity("1min"),
     )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :25
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :28
+# > scenario "control: records that all in-sync replicas acknowledged sur...
+@planc.scenario(
     PLAN,
     "control: records that all in-sync replicas acknowledged survive",
     catches=["leader_only"],
@@ -65,18 +77,27 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
 async def test_control_records_that_all_in_sync_replicas_acknowledged(
     s: planc.Scenario,
 ) -> None:
-    kafka_nodes = await s.cluster(  # :32
+
+    # > cluster kafka_nodes {
+    kafka_nodes = await s.cluster(
         "kafka_nodes",
         planc.nodes(3, kafka.kafka),
         set={"acks": "all"},
     )
-    async with s.run(kafka.kafka_load, seconds=25.0) as run:  # :37
-        run.at(  # :38
+
+    # > run kafka_load for 25s {
+    async with s.run(kafka.kafka_load, seconds=25.0) as run:
+        # > at 3s partition leader(kafka_nodes) | others for 15s
+        run.at(
             3.0,
             planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
         )
-    await s.eventually(  # :41
+
+    # > eventually within 1min count(leaders(kafka_nodes)) == 1
+    await s.eventually(
         planc.count(planc.leaders(kafka_nodes)) == 1,
         within=planc.quantity("1min"),
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :42
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

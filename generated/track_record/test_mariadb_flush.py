@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "MariaDB's documentation: a log that is flushed once per second ...
+PLAN = planc.plan(
     "MariaDB's documentation: a log that is flushed once per second loses commits",
     source="plans/track_record/mariadb_flush.plan",
     owner="storage team",
     tags=["track-record", "mariadb", "disk"],
     severity="high",
     about="https://mariadb.com/docs/reference/mdb/system-variables/innodb_flush_log_at_trx_commit/",
-    version=3,
+    version=4,
 )
 
 mariadb = planc.library("../_planc/mariadb.py")
 
-writes = planc.workload(  # :12
+# > workload writes on mariadb_nodes {
+writes = planc.workload(
     "writes",
     on=mariadb.mariadb_nodes,
     client=mariadb.registers,
@@ -27,7 +29,8 @@ writes = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a crash loses the commits since the last flush" {
+@planc.scenario(
     PLAN,
     "a crash loses the commits since the last flush",
     timeout=120.0,
@@ -42,17 +45,25 @@ writes = planc.workload(  # :12
 async def test_a_crash_loses_the_commits_since_the_last_flush(
     s: planc.Scenario,
 ) -> None:
-    mariadb_nodes = await s.cluster(  # :23
+
+    # > cluster mariadb_nodes {
+    mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(1, mariadb.mariadb),
         set={"flush_log_at_trx_commit": 0},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :28
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))  # :29
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :32
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :35
+# > scenario "control: a log that is flushed at each commit loses nothing" {
+@planc.scenario(
     PLAN,
     "control: a log that is flushed at each commit loses nothing",
     timeout=120.0,
@@ -67,11 +78,18 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
 async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     s: planc.Scenario,
 ) -> None:
-    mariadb_nodes = await s.cluster(  # :38
+
+    # > cluster mariadb_nodes {
+    mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(1, mariadb.mariadb),
         set={"flush_log_at_trx_commit": 1},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :43
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))  # :44
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

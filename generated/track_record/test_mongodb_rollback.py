@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "MongoDB's documentation: a failover rolls back writes with w:1" {
+PLAN = planc.plan(
     "MongoDB's documentation: a failover rolls back writes with w:1",
     source="plans/track_record/mongodb_rollback.plan",
     owner="storage team",
     tags=["track-record", "mongodb", "failover"],
     severity="high",
     about="https://www.mongodb.com/docs/v7.3/core/replica-set-rollbacks/",
-    version=3,
+    version=4,
 )
 
 mongodb = planc.library("../_planc/mongodb.py")
 
-inserts = planc.workload(  # :12
+# > workload inserts on mongodb_nodes {
+inserts = planc.workload(
     "inserts",
     on=mongodb.mongodb_nodes,
     client=mongodb.sets,
@@ -27,7 +29,8 @@ inserts = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a partitioned primary loses the writes that only it acknowl...
+@planc.scenario(
     PLAN,
     "a partitioned primary loses the writes that only it acknowledged",
     timeout=300.0,
@@ -38,20 +41,28 @@ inserts = planc.workload(  # :12
 async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     s: planc.Scenario,
 ) -> None:
-    mongodb_nodes = await s.cluster(  # :23
+
+    # > cluster mongodb_nodes {
+    mongodb_nodes = await s.cluster(
         "mongodb_nodes",
         planc.nodes(3, mongodb.mongodb),
         set={"write_concern": "1"},
     )
-    async with s.run(inserts, seconds=16.0) as run:  # :28
-        run.at(  # :29
+
+    # > run inserts for 16s {
+    async with s.run(inserts, seconds=16.0) as run:
+        # > at 2s partition leader(mongodb_nodes) | others for 12s
+        run.at(
             2.0,
             planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
         )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :32
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :35
+# > scenario "control: writes that a majority acknowledged survive" {
+@planc.scenario(
     PLAN,
     "control: writes that a majority acknowledged survive",
     catches=["primary_only"],
@@ -63,14 +74,21 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
 async def test_control_writes_that_a_majority_acknowledged_survive(
     s: planc.Scenario,
 ) -> None:
-    mongodb_nodes = await s.cluster(  # :39
+
+    # > cluster mongodb_nodes {
+    mongodb_nodes = await s.cluster(
         "mongodb_nodes",
         planc.nodes(3, mongodb.mongodb),
         set={"write_concern": "majority"},
     )
-    async with s.run(inserts, seconds=16.0) as run:  # :44
-        run.at(  # :45
+
+    # > run inserts for 16s {
+    async with s.run(inserts, seconds=16.0) as run:
+        # > at 2s partition leader(mongodb_nodes) | others for 12s
+        run.at(
             2.0,
             planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
         )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :48
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

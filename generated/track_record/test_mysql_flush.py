@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "MySQL's documentation: a log that is flushed once per second lo...
+PLAN = planc.plan(
     "MySQL's documentation: a log that is flushed once per second loses commits",
     source="plans/track_record/mysql_flush.plan",
     owner="storage team",
     tags=["track-record", "mysql", "disk"],
     severity="high",
     about="The variable innodb_flush_log_at_trx_commit in the reference manual",
-    version=3,
+    version=4,
 )
 
 mariadb = planc.library("../_planc/mariadb.py")
 
-writes = planc.workload(  # :12
+# > workload writes on mysql_nodes {
+writes = planc.workload(
     "writes",
     on=mariadb.mysql_nodes,
     client=mariadb.registers,
@@ -27,7 +29,8 @@ writes = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a crash loses the commits since the last flush" {
+@planc.scenario(
     PLAN,
     "a crash loses the commits since the last flush",
     timeout=240.0,
@@ -42,21 +45,31 @@ writes = planc.workload(  # :12
 async def test_a_crash_loses_the_commits_since_the_last_flush(
     s: planc.Scenario,
 ) -> None:
-    mysql_nodes = await s.cluster(  # :23
+
+    # > cluster mysql_nodes {
+    mysql_nodes = await s.cluster(
         "mysql_nodes",
         planc.nodes(1, mariadb.mysql),
         set={"flush_log_at_trx_commit": 0},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :28
-        run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))  # :29
-    await s.wait_until(  # :32
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))
+
+    # > wait until ready(n1) within 2min
+    await s.wait_until(
         planc.is_ready(planc.node(mysql_nodes, "n1")),
         within=planc.quantity("2min"),
     )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :33
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :36
+# > scenario "control: a log that is flushed at each commit loses nothing" {
+@planc.scenario(
     PLAN,
     "control: a log that is flushed at each commit loses nothing",
     timeout=240.0,
@@ -71,15 +84,24 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
 async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     s: planc.Scenario,
 ) -> None:
-    mysql_nodes = await s.cluster(  # :39
+
+    # > cluster mysql_nodes {
+    mysql_nodes = await s.cluster(
         "mysql_nodes",
         planc.nodes(1, mariadb.mysql),
         set={"flush_log_at_trx_commit": 1},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :44
-        run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))  # :45
-    await s.wait_until(  # :48
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))
+
+    # > wait until ready(n1) within 2min
+    await s.wait_until(
         planc.is_ready(planc.node(mysql_nodes, "n1")),
         within=planc.quantity("2min"),
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :49
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,27 +4,34 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Jepsen NATS 2.12.1: JetStream acknowledges messages up to two m...
+PLAN = planc.plan(
     "Jepsen NATS 2.12.1: JetStream acknowledges messages up to two minutes before it syncs them",
     source="plans/track_record/nats_sync.plan",
     owner="messaging team",
     tags=["track-record", "nats", "disk"],
     severity="critical",
     about="https://jepsen.io/analyses/nats-2.12.1 and https://github.com/nats-io/nats-server/issues/7564; two minutes is the default.",
-    version=3,
+    version=4,
 )
 
 nats = planc.library("../_planc/nats.py")
 
-by_default = planc.cluster(  # :10
+# > cluster by_default {
+by_default = planc.cluster(
     "by_default",
     planc.nodes(3, nats.nats),
     set={"sync_interval": "2m"},
 )
 
-synced = planc.cluster("synced", planc.nodes(3, nats.nats))  # :15
+# > cluster synced {
+synced = planc.cluster(
+    "synced",
+    planc.nodes(3, nats.nats),
+)
 
-shop = planc.workload(  # :19
+# > workload shop on by_default {
+shop = planc.workload(
     "shop",
     on=by_default,
     client=nats.stream,
@@ -33,7 +40,8 @@ shop = planc.workload(  # :19
     mix={"add": 1.0},
 )
 
-synced_shop = planc.workload(  # :26
+# > workload synced_shop on synced {
+synced_shop = planc.workload(
     "synced_shop",
     on=synced,
     client=nats.stream,
@@ -43,7 +51,8 @@ synced_shop = planc.workload(  # :26
 )
 
 
-@planc.scenario(  # :33
+# > scenario "all servers lose power, and acknowledged messages are lost" {
+@planc.scenario(
     PLAN,
     "all servers lose power, and acknowledged messages are lost",
     clusters=[by_default],
@@ -56,15 +65,27 @@ synced_shop = planc.workload(  # :26
 async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(by_default)) == 1, within=10.0)  # :38
-    await s.call(nats.stream, "create", on=by_default)  # :39
-    async with s.run(shop, seconds=6.0) as run:  # :40
-        run.at(3.0, planc.lose_unsynced(by_default, seconds=1.0))  # :41
-    await s.eventually(planc.count(planc.leaders(by_default)) == 1, within=15.0)  # :44
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :45
+
+    # > wait until count(leaders(by_default)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(by_default)) == 1, within=10.0)
+
+    # > call stream.create() on by_default
+    await s.call(nats.stream, "create", on=by_default)
+
+    # > run shop for 6s {
+    async with s.run(shop, seconds=6.0) as run:
+        # > at 3s lose unsynced writes of by_default for 1s
+        run.at(3.0, planc.lose_unsynced(by_default, seconds=1.0))
+
+    # > eventually within 15s count(leaders(by_default)) == 1
+    await s.eventually(planc.count(planc.leaders(by_default)) == 1, within=15.0)
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :48
+# > scenario "control: servers that sync before they acknowledge keep the...
+@planc.scenario(
     PLAN,
     "control: servers that sync before they acknowledge keep them",
     clusters=[synced],
@@ -77,9 +98,20 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(synced)) == 1, within=10.0)  # :53
-    await s.call(nats.stream, "create", on=synced)  # :54
-    async with s.run(synced_shop, seconds=6.0) as run:  # :55
-        run.at(3.0, planc.lose_unsynced(synced, seconds=1.0))  # :56
-    await s.eventually(planc.count(planc.leaders(synced)) == 1, within=15.0)  # :59
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :60
+
+    # > wait until count(leaders(synced)) == 1 within 10s
+    await s.wait_until(planc.count(planc.leaders(synced)) == 1, within=10.0)
+
+    # > call stream.create() on synced
+    await s.call(nats.stream, "create", on=synced)
+
+    # > run synced_shop for 6s {
+    async with s.run(synced_shop, seconds=6.0) as run:
+        # > at 3s lose unsynced writes of synced for 1s
+        run.at(3.0, planc.lose_unsynced(synced, seconds=1.0))
+
+    # > eventually within 15s count(leaders(synced)) == 1
+    await s.eventually(planc.count(planc.leaders(synced)) == 1, within=15.0)
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

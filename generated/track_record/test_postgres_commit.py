@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "PostgreSQL's documentation: an asynchronous commit can be lost" {
+PLAN = planc.plan(
     "PostgreSQL's documentation: an asynchronous commit can be lost",
     source="plans/track_record/postgres_commit.plan",
     owner="storage team",
     tags=["track-record", "postgres", "disk"],
     severity="high",
     about="https://postgresql.org/docs/9.5/wal-async-commit.html",
-    version=3,
+    version=4,
 )
 
 postgres = planc.library("../_planc/postgres.py")
 
-writes = planc.workload(  # :12
+# > workload writes on postgres_nodes {
+writes = planc.workload(
     "writes",
     on=postgres.postgres_nodes,
     client=postgres.registers,
@@ -27,7 +29,8 @@ writes = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a crash loses the last asynchronous commits" {
+@planc.scenario(
     PLAN,
     "a crash loses the last asynchronous commits",
     timeout=120.0,
@@ -36,17 +39,25 @@ writes = planc.workload(  # :12
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) -> None:
-    postgres_nodes = await s.cluster(  # :23
+
+    # > cluster postgres_nodes {
+    postgres_nodes = await s.cluster(
         "postgres_nodes",
         planc.nodes(1, postgres.postgres),
         set={"synchronous_commit": "off"},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :28
-        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))  # :29
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :32
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :35
+# > scenario "control: synchronous commits survive a crash" {
+@planc.scenario(
     PLAN,
     "control: synchronous commits survive a crash",
     timeout=120.0,
@@ -55,11 +66,18 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) -> None:
-    postgres_nodes = await s.cluster(  # :38
+
+    # > cluster postgres_nodes {
+    postgres_nodes = await s.cluster(
         "postgres_nodes",
         planc.nodes(1, postgres.postgres),
         set={"synchronous_commit": "on"},
     )
-    async with s.run(writes, seconds=6.0) as run:  # :43
-        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))  # :44
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :47
+
+    # > run writes for 6s {
+    async with s.run(writes, seconds=6.0) as run:
+        # > at 3s crash n1
+        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,25 +4,28 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "pycrdt-websocket 0.16.5 exits when it broadcasts to a client th...
+PLAN = planc.plan(
     "pycrdt-websocket 0.16.5 exits when it broadcasts to a client that is gone",
     source="plans/track_record/pycrdt_broadcast.plan",
     owner="platform team",
     tags=["track-record", "packages"],
     severity="high",
     about="The failed send ends the task group of the room, and with it the server.",
-    version=3,
+    version=4,
 )
 
 pycrdt = planc.library("systems/packages/pycrdt.py")
 
-room = planc.cluster(  # :12
+# > cluster room {
+room = planc.cluster(
     "room",
     planc.nodes(1, pycrdt.server, name="server"),
     planc.nodes(2, pycrdt.editor),
 )
 
-typing = planc.workload(  # :17
+# > workload typing on room {
+typing = planc.workload(
     "typing",
     on=room,
     client=pycrdt.edits,
@@ -30,14 +33,16 @@ typing = planc.workload(  # :17
     rate=10.0,
 )
 
-guarded = planc.cluster(  # :23
+# > cluster guarded {
+guarded = planc.cluster(
     "guarded",
     planc.nodes(1, pycrdt.server, name="server"),
     planc.nodes(2, pycrdt.editor),
     set={"handles_errors": True},
 )
 
-guarded_typing = planc.workload(  # :29
+# > workload guarded_typing on guarded {
+guarded_typing = planc.workload(
     "guarded_typing",
     on=guarded,
     client=pycrdt.edits,
@@ -46,7 +51,8 @@ guarded_typing = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :35
+# > scenario "the crash of an editor ends the server" {
+@planc.scenario(
     PLAN,
     "the crash of an editor ends the server",
     clusters=[room],
@@ -55,26 +61,33 @@ guarded_typing = planc.workload(  # :29
     needs=["crash", "isolate", "slow"],
 )
 async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None:
-    async with s.run(typing, seconds=8.0) as run:  # :39
-        run.do(  # :40
+
+    # > run typing for 8s {
+    async with s.run(typing, seconds=8.0) as run:
+        # > slow links of all of room by 300ms +/- 150ms
+        run.do(
             planc.slow(
                 planc.links_of(planc.all_of(room)),
                 planc.quantity("300ms"),
                 jitter=planc.quantity("150ms"),
             ),
         )
-        run.at(1.0, planc.isolate(planc.node(room, "server"), seconds=2.0))  # :41
-        run.at(  # :42
+
+        # > at 1s isolate server for 2s
+        run.at(1.0, planc.isolate(planc.node(room, "server"), seconds=2.0))
+
+        # > at 3300ms crash n1 for 500ms
+        run.at(
             planc.quantity("3300ms"),
             planc.crash(planc.node(room, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.eventually(  # :45
-        planc.negate(planc.node(room, "server")["running"]),
-        within=5.0,
-    )
+
+    # > eventually within 5s not server.running
+    await s.eventually(planc.negate(planc.node(room, "server")["running"]), within=5.0)
 
 
-@planc.scenario(  # :48
+# > scenario "control: a server with an exception handler keeps running" {
+@planc.scenario(
     PLAN,
     "control: a server with an exception handler keeps running",
     clusters=[guarded],
@@ -84,24 +97,35 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
 async def test_control_a_server_with_an_exception_handler_keeps_running(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(guarded_typing, seconds=8.0) as run:  # :51
-        run.do(  # :52
+
+    # > run guarded_typing for 8s {
+    async with s.run(guarded_typing, seconds=8.0) as run:
+        # > slow links of all of guarded by 300ms +/- 150ms
+        run.do(
             planc.slow(
                 planc.links_of(planc.all_of(guarded)),
                 planc.quantity("300ms"),
                 jitter=planc.quantity("150ms"),
             ),
         )
-        run.at(1.0, planc.isolate(planc.node(guarded, "server"), seconds=2.0))  # :53
-        run.at(  # :54
+
+        # > at 1s isolate server for 2s
+        run.at(1.0, planc.isolate(planc.node(guarded, "server"), seconds=2.0))
+
+        # > at 3300ms crash n1 for 500ms
+        run.at(
             planc.quantity("3300ms"),
             planc.crash(planc.node(guarded, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.eventually(  # :57
+
+    # > eventually within 30s n1.status.elements == n2.status.elements
+    await s.eventually(
         planc.status_of(
             planc.node(guarded, "n1"),
         )["elements"]
         == planc.status_of(planc.node(guarded, "n2"))["elements"],
         within=30.0,
     )
-    await s.expect(planc.node(guarded, "server")["running"])  # :58
+
+    # > expect server.running
+    await s.expect(planc.node(guarded, "server")["running"])

@@ -4,29 +4,35 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "RabbitMQ's documentation: only confirmed messages in a quorum q...
+PLAN = planc.plan(
     "RabbitMQ's documentation: only confirmed messages in a quorum queue are safe",
     source="plans/track_record/rabbitmq_confirms.plan",
     owner="messaging team",
     tags=["track-record", "rabbitmq", "disk"],
     severity="high",
     about="https://www.rabbitmq.com/confirms.html and https://rabbitmq.com/docs/3.13/classic-queues",
-    version=3,
+    version=4,
 )
 
 rabbitmq = planc.library("../_planc/rabbitmq.py")
 
-orders = planc.workload(  # :12
+# > workload orders on rabbitmq_nodes {
+orders = planc.workload(
     "orders",
     on=rabbitmq.rabbitmq_nodes,
     client=rabbitmq.queue,
     clients=4,
     think=planc.quantity("50ms"),
-    mix={"enqueue": 0.9, "dequeue": 0.1},
+    mix={
+        "enqueue": 0.9,
+        "dequeue": 0.1,
+    },
 )
 
 
-@planc.scenario(  # :19
+# > scenario "a power cut loses messages that were published without conf...
+@planc.scenario(
     PLAN,
     "a power cut loses messages that were published without confirms",
     timeout=600.0,
@@ -37,25 +43,40 @@ orders = planc.workload(  # :12
 async def test_a_power_cut_loses_messages_that_were_published_without(
     s: planc.Scenario,
 ) -> None:
-    rabbitmq_nodes = await s.cluster(  # :22
+
+    # > cluster rabbitmq_nodes {
+    rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
-        set={"queue_type": "quorum", "confirms": False},
+        set={
+            "queue_type": "quorum",
+            "confirms": False,
+        },
     )
-    async with s.run(orders, seconds=5.0) as run:  # :28
-        run.at(  # :29
+
+    # > run orders for 5s {
+    async with s.run(orders, seconds=5.0) as run:
+        # > at 2s slow disk of n1 by 500ms
+        run.at(
             2.0,
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :30
-    await s.wait_until(  # :32
+
+        # > at 4s lose unsynced writes of n1
+        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+
+    # > wait until ready(n1) within 3min
+    await s.wait_until(
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
         within=planc.quantity("3min"),
     )
-    await s.expect(planc.history().is_not("at-least-once"))  # :34
+
+    # > expect history is not at-least-once
+    await s.expect(planc.history().is_not("at-least-once"))
 
 
-@planc.scenario(  # :37
+# > scenario "a power cut loses confirmed messages of a classic queue" {
+@planc.scenario(
     PLAN,
     "a power cut loses confirmed messages of a classic queue",
     timeout=600.0,
@@ -66,21 +87,34 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
 async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     s: planc.Scenario,
 ) -> None:
-    rabbitmq_nodes = await s.cluster(  # :40
+
+    # > cluster rabbitmq_nodes {
+    rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
-        set={"queue_type": "classic", "confirms": True},
+        set={
+            "queue_type": "classic",
+            "confirms": True,
+        },
     )
-    async with s.run(orders, seconds=5.0) as run:  # :47
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :48
-    await s.wait_until(  # :50
+
+    # > run orders for 5s {
+    async with s.run(orders, seconds=5.0) as run:
+        # > at 4s lose unsynced writes of n1
+        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+
+    # > wait until ready(n1) within 3min
+    await s.wait_until(
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
         within=planc.quantity("3min"),
     )
-    await s.expect(planc.history().is_not("at-least-once"))  # :52
+
+    # > expect history is not at-least-once
+    await s.expect(planc.history().is_not("at-least-once"))
 
 
-@planc.scenario(  # :55
+# > scenario "control: a quorum queue keeps confirmed messages" {
+@planc.scenario(
     PLAN,
     "control: a quorum queue keeps confirmed messages",
     catches=["no_confirms", "classic_queue"],
@@ -92,19 +126,33 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
 async def test_control_a_quorum_queue_keeps_confirmed_messages(
     s: planc.Scenario,
 ) -> None:
-    rabbitmq_nodes = await s.cluster(  # :59
+
+    # > cluster rabbitmq_nodes {
+    rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
-        set={"queue_type": "quorum", "confirms": True},
+        set={
+            "queue_type": "quorum",
+            "confirms": True,
+        },
     )
-    async with s.run(orders, seconds=5.0) as run:  # :65
-        run.at(  # :66
+
+    # > run orders for 5s {
+    async with s.run(orders, seconds=5.0) as run:
+        # > at 2s slow disk of n1 by 500ms
+        run.at(
             2.0,
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))  # :67
-    await s.wait_until(  # :69
+
+        # > at 4s lose unsynced writes of n1
+        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+
+    # > wait until ready(n1) within 3min
+    await s.wait_until(
         planc.is_ready(planc.node(rabbitmq_nodes, "n1")),
         within=planc.quantity("3min"),
     )
-    await s.expect(planc.history().is_("at-least-once"))  # :71
+
+    # > expect history is at-least-once
+    await s.expect(planc.history().is_("at-least-once"))

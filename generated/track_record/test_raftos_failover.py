@@ -4,21 +4,27 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "raftos 0.2.6 serves stale reads after a failover" {
+PLAN = planc.plan(
     "raftos 0.2.6 serves stale reads after a failover",
     source="plans/track_record/raftos_failover.plan",
     owner="platform team",
     tags=["track-record", "packages"],
     severity="high",
     about="A new leader reads from a state machine that is behind, and cannot commit past an entry of an older term.",
-    version=3,
+    version=4,
 )
 
 raftos = planc.library("systems/packages/raftos.py")
 
-store = planc.cluster("store", planc.nodes(3, raftos.raftos))  # :12
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(3, raftos.raftos),
+)
 
-traffic = planc.workload(  # :16
+# > workload traffic on store {
+traffic = planc.workload(
     "traffic",
     on=store,
     client=raftos.kv,
@@ -28,7 +34,8 @@ traffic = planc.workload(  # :16
 )
 
 
-@planc.scenario(  # :23
+# > scenario "a new leader serves a stale value" {
+@planc.scenario(
     PLAN,
     "a new leader serves a stale value",
     clusters=[store],
@@ -36,13 +43,21 @@ traffic = planc.workload(  # :16
     needs=["crash"],
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)  # :26
-    async with s.run(traffic, seconds=8.0) as run:  # :27
-        run.at(1.0, planc.crash(planc.leader(store)))  # :28
-    await s.expect(planc.history().is_not("linearizable"))  # :30
+
+    # > wait until count(leaders(store)) == 1 within 20s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
+
+    # > run traffic for 8s {
+    async with s.run(traffic, seconds=8.0) as run:
+        # > at 1s crash leader(store)
+        run.at(1.0, planc.crash(planc.leader(store)))
+
+    # > expect history is not linearizable
+    await s.expect(planc.history().is_not("linearizable"))
 
 
-@planc.scenario(  # :33
+# > scenario "control: reads are linearizable without a failover" {
+@planc.scenario(
     PLAN,
     "control: reads are linearizable without a failover",
     clusters=[store],
@@ -51,7 +66,13 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 async def test_control_reads_are_linearizable_without_a_failover(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)  # :36
-    async with s.run(traffic, seconds=8.0):  # :37
+
+    # > wait until count(leaders(store)) == 1 within 20s
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
+
+    # > run traffic for 8s
+    async with s.run(traffic, seconds=8.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :38
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))

@@ -4,19 +4,21 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Redis' documentation: a cluster loses the writes of a partition...
+PLAN = planc.plan(
     "Redis' documentation: a cluster loses the writes of a partitioned primary",
     source="plans/track_record/redis_cluster.plan",
     owner="storage team",
     tags=["track-record", "redis", "failover"],
     severity="high",
     about="https://redis.io/topics/cluster-spec/",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-visits = planc.workload(  # :12
+# > workload visits on shard_nodes {
+visits = planc.workload(
     "visits",
     on=redis.shard_nodes,
     client=redis.sets,
@@ -27,7 +29,8 @@ visits = planc.workload(  # :12
 )
 
 
-@planc.scenario(  # :20
+# > scenario "a partition that outlasts the node timeout loses acknowledg...
+@planc.scenario(
     PLAN,
     "a partition that outlasts the node timeout loses acknowledged writes",
     clusters=[redis.shard_nodes],
@@ -39,8 +42,11 @@ visits = planc.workload(  # :12
 async def test_a_partition_that_outlasts_the_node_timeout_loses(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visits, seconds=10.0) as run:  # :24
-        run.at(  # :25
+
+    # > run visits for 10s {
+    async with s.run(visits, seconds=10.0) as run:
+        # > at 1s partition n1 | others for 8s
+        run.at(
             1.0,
             planc.partition(
                 planc.node(redis.shard_nodes, "n1"),
@@ -48,17 +54,22 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
                 seconds=8.0,
             ),
         )
-    await s.eventually(  # :28
+
+    # > eventually within 20s n1.status.role == "replica" and n1.status.linked
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(redis.shard_nodes, "n1"))["role"] == "replica",
             planc.status_of(planc.node(redis.shard_nodes, "n1"))["linked"],
         ),
         within=20.0,
     )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :29
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :32
+# > scenario "control: a partition that ends before the node timeout lose...
+@planc.scenario(
     PLAN,
     "control: a partition that ends before the node timeout loses nothing",
     timeout=120.0,
@@ -69,17 +80,24 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
 async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
     s: planc.Scenario,
 ) -> None:
-    shard_nodes = await s.cluster(  # :35
+
+    # > cluster shard_nodes {
+    shard_nodes = await s.cluster(
         "shard_nodes",
         planc.nodes(6, redis.shard),
         set={"node_timeout_ms": 20000},
     )
-    async with s.run(visits, seconds=10.0) as run:  # :40
-        run.at(  # :41
+
+    # > run visits for 10s {
+    async with s.run(visits, seconds=10.0) as run:
+        # > at 1s partition n1 | others for 8s
+        run.at(
             1.0,
             planc.partition(planc.node(shard_nodes, "n1"), planc.others(), seconds=8.0),
         )
-    await s.expect(  # :44
-        planc.status_of(planc.node(shard_nodes, "n1"))["role"] == "primary",
-    )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :45
+
+    # > expect n1.status.role == "primary"
+    await s.expect(planc.status_of(planc.node(shard_nodes, "n1"))["role"] == "primary")
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

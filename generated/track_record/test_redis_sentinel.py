@@ -4,26 +4,29 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged ...
+PLAN = planc.plan(
     "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged writes",
     source="plans/track_record/redis_sentinel.plan",
     owner="storage team",
     tags=["track-record", "redis", "failover"],
     severity="critical",
     about="https://aphyr.com/posts/283-call-me-maybe-redis and https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
-    version=3,
+    version=4,
 )
 
 redis = planc.library("../_planc/redis.py")
 
-store = planc.cluster(  # :10
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, redis.redis),
     planc.nodes(3, redis.sentinel, name="s"),
     set={"appendonly": "no"},
 )
 
-visits = planc.workload(  # :16
+# > workload visits on store {
+visits = planc.workload(
     "visits",
     on=store,
     client=redis.sets,
@@ -33,7 +36,8 @@ visits = planc.workload(  # :16
     keys=planc.keys(1, "uniform"),
 )
 
-counted = planc.workload(  # :24
+# > workload counted on store {
+counted = planc.workload(
     "counted",
     on=store,
     client=redis.replicated_sets,
@@ -44,7 +48,8 @@ counted = planc.workload(  # :24
 )
 
 
-@planc.scenario(  # :32
+# > scenario "a primary that was paused past down-after-milliseconds lose...
+@planc.scenario(
     PLAN,
     "a primary that was paused past down-after-milliseconds loses acknowledged writes",
     clusters=[store],
@@ -56,26 +61,36 @@ counted = planc.workload(  # :24
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :37
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(visits, seconds=8.0) as run:  # :38
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :39
-    await s.eventually(  # :42
+
+    # > run visits for 8s {
+    async with s.run(visits, seconds=8.0) as run:
+        # > at 1s pause n1 for 4s
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :43
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :46
+# > scenario "control: no write that WAIT confirmed on a replica is lost" {
+@planc.scenario(
     PLAN,
     "control: no write that WAIT confirmed on a replica is lost",
     clusters=[store],
@@ -88,20 +103,29 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
 async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,
 ) -> None:
-    await s.wait_until(  # :51
+
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    await s.wait_until(
         planc.both(
             planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
             planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
         ),
         within=10.0,
     )
-    async with s.run(counted, seconds=8.0) as run:  # :52
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))  # :53
-    await s.eventually(  # :56
+
+    # > run counted for 8s {
+    async with s.run(counted, seconds=8.0) as run:
+        # > at 1s pause n1 for 4s
+        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+
+    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(store))["linked"]),
         ),
         within=20.0,
     )
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :57
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,27 +4,34 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Valkey's documentation: appendfsync everysec can lose a second ...
+PLAN = planc.plan(
     "Valkey's documentation: appendfsync everysec can lose a second of writes",
     source="plans/track_record/valkey_journal.plan",
     owner="storage team",
     tags=["track-record", "valkey", "disk"],
     severity="high",
     about="https://github.com/valkey-io/valkey-doc/blob/main/topics/persistence.md",
-    version=3,
+    version=4,
 )
 
 valkey = planc.library("../_planc/valkey.py")
 
-relaxed = planc.cluster(  # :12
+# > cluster relaxed {
+relaxed = planc.cluster(
     "relaxed",
     planc.nodes(1, valkey.valkey),
     set={"appendfsync": "everysec"},
 )
 
-strict = planc.cluster("strict", planc.nodes(1, valkey.valkey))  # :17
+# > cluster strict {
+strict = planc.cluster(
+    "strict",
+    planc.nodes(1, valkey.valkey),
+)
 
-relaxed_visits = planc.workload(  # :21
+# > workload relaxed_visits on relaxed {
+relaxed_visits = planc.workload(
     "relaxed_visits",
     on=relaxed,
     client=valkey.sets,
@@ -34,7 +41,8 @@ relaxed_visits = planc.workload(  # :21
     keys=planc.keys(1, "uniform"),
 )
 
-strict_visits = planc.workload(  # :29
+# > workload strict_visits on strict {
+strict_visits = planc.workload(
     "strict_visits",
     on=strict,
     client=valkey.sets,
@@ -45,7 +53,8 @@ strict_visits = planc.workload(  # :29
 )
 
 
-@planc.scenario(  # :37
+# > scenario "writes since the last sync are lost in a power loss" {
+@planc.scenario(
     PLAN,
     "writes since the last sync are lost in a power loss",
     clusters=[relaxed],
@@ -56,16 +65,21 @@ strict_visits = planc.workload(  # :29
 async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(relaxed_visits, seconds=4.0) as run:  # :41
-        run.at(  # :42
-            planc.quantity("2500ms"),
-            planc.lose_unsynced(planc.node(relaxed, "n1")),
-        )
-        run.at(3.0, planc.start(planc.node(relaxed, "n1")))  # :43
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :46
+
+    # > run relaxed_visits for 4s {
+    async with s.run(relaxed_visits, seconds=4.0) as run:
+        # > at 2500ms lose unsynced writes of n1
+        run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(relaxed, "n1")))
+
+        # > at 3s start n1
+        run.at(3.0, planc.start(planc.node(relaxed, "n1")))
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-@planc.scenario(  # :49
+# > scenario "control: appendfsync always keeps acknowledged writes" {
+@planc.scenario(
     PLAN,
     "control: appendfsync always keeps acknowledged writes",
     clusters=[strict],
@@ -76,10 +90,14 @@ async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
 async def test_control_appendfsync_always_keeps_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(strict_visits, seconds=4.0) as run:  # :53
-        run.at(  # :54
-            planc.quantity("2500ms"),
-            planc.lose_unsynced(planc.node(strict, "n1")),
-        )
-        run.at(3.0, planc.start(planc.node(strict, "n1")))  # :55
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :58
+
+    # > run strict_visits for 4s {
+    async with s.run(strict_visits, seconds=4.0) as run:
+        # > at 2500ms lose unsynced writes of n1
+        run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(strict, "n1")))
+
+        # > at 3s start n1
+        run.at(3.0, planc.start(planc.node(strict, "n1")))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())

@@ -4,40 +4,48 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The profile API can be upgraded and rolled back under load" {
+PLAN = planc.plan(
     "The profile API can be upgraded and rolled back under load",
     source="plans/upgrade/rolling.plan",
     owner="profiles team",
     tags=["upgrade"],
     severity="medium",
-    version=3,
+    version=4,
 )
 
 profiles = planc.library("systems/profiles.py")
 
-records = planc.cluster(  # :8
+# > cluster records {
+records = planc.cluster(
     "records",
     planc.nodes(1, profiles.record_store, name="store"),
 )
 
-api = planc.cluster(  # :12
+# > cluster api {
+api = planc.cluster(
     "api",
     planc.nodes(3, profiles.api_v1, name="api"),
     depends=[planc.depends_on(records, "ready")],
 )
 
-visitors = planc.workload(  # :17
+# > workload visitors on api {
+visitors = planc.workload(
     "visitors",
     on=api,
     client=profiles.profiles,
     clients=4,
     rate=40.0,
-    mix={"read": 0.7, "write": 0.3},
+    mix={
+        "read": 0.7,
+        "write": 0.3,
+    },
     keys=planc.keys(10, "uniform"),
 )
 
 
-@planc.scenario(  # :25
+# > scenario "a rolling upgrade loses nothing" {
+@planc.scenario(
     PLAN,
     "a rolling upgrade loses nothing",
     clusters=[records, api],
@@ -46,17 +54,24 @@ visitors = planc.workload(  # :17
     needs=["upgrade"],
 )
 async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
-    async with s.run(visitors, seconds=10.0) as run:  # :29
-        run.at(  # :30
-            2.0,
-            planc.upgrade(api, planc.version(profiles.api_v2), every=2.0),
-        )
-    await s.expect(planc.distinct(api["version"]) == ["api_v2"])  # :33
-    await s.expect(planc.history().is_("linearizable"))  # :34
-    await s.expect(planc.availability() >= planc.quantity("90%"))  # :35
+
+    # > run visitors for 10s {
+    async with s.run(visitors, seconds=10.0) as run:
+        # > at 2s upgrade api to api_v2 every 2s
+        run.at(2.0, planc.upgrade(api, planc.version(profiles.api_v2), every=2.0))
+
+    # > expect distinct(api.version) == ["api_v2"]
+    await s.expect(planc.distinct(api["version"]) == ["api_v2"])
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect availability >= 90%
+    await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
-@planc.scenario(  # :38
+# > scenario "a canary can be rolled back" {
+@planc.scenario(
     PLAN,
     "a canary can be rolled back",
     clusters=[records, api],
@@ -65,15 +80,22 @@ async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
     needs=["roll_back", "upgrade"],
 )
 async def test_a_canary_can_be_rolled_back(s: planc.Scenario) -> None:
-    async with s.run(visitors, seconds=8.0) as run:  # :42
-        run.at(  # :43
+
+    # > run visitors for 8s {
+    async with s.run(visitors, seconds=8.0) as run:
+        # > at 2s {
+        run.at(
             2.0,
-            planc.upgrade(  # :44
-                planc.node(api, "api1"),
-                planc.version(profiles.api_v2),
-            ),
-            planc.do_wait(2.0),  # :45
-            planc.roll_back(planc.node(api, "api1")),  # :46
+            # > upgrade api1 to api_v2
+            planc.upgrade(planc.node(api, "api1"), planc.version(profiles.api_v2)),
+            # > wait 2s
+            planc.do_wait(2.0),
+            # > roll back api1
+            planc.roll_back(planc.node(api, "api1")),
         )
-    await s.expect(planc.node(api, "api1")["version"] == "api_v1")  # :50
-    await s.expect(planc.history().is_("linearizable"))  # :51
+
+    # > expect api1.version == "api_v1"
+    await s.expect(planc.node(api, "api1")["version"] == "api_v1")
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))

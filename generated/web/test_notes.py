@@ -4,36 +4,43 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Notes stay readable and up to date on three replicas" {
+PLAN = planc.plan(
     "Notes stay readable and up to date on three replicas",
     source="plans/web/notes.plan",
     owner="web team",
     tags=["web", "quickstart"],
     severity="high",
     about="Runs an unmodified Starlette application behind uvicorn on the simulator.",
-    version=3,
+    version=4,
 )
 
 notes = planc.library("systems/notes.py")
 
-replicas = planc.cluster(  # :10
+# > cluster replicas {
+replicas = planc.cluster(
     "replicas",
     planc.nodes(3, notes.notes),
     links=planc.links(planc.quantity("2ms"), jitter=planc.quantity("1ms")),
 )
 
-readers_and_writers = planc.workload(  # :15
+# > workload readers_and_writers on replicas {
+readers_and_writers = planc.workload(
     "readers_and_writers",
     on=replicas,
     client=notes.notebook,
     clients=6,
     think=planc.quantity("50ms"),
-    mix={"read": 0.75, "write": 0.25},
+    mix={
+        "read": 0.75,
+        "write": 0.25,
+    },
     keys=planc.keys(1, "uniform"),
 )
 
 
-@planc.scenario(  # :23
+# > scenario "with one replica cut off, notes are read and written" {
+@planc.scenario(
     PLAN,
     "with one replica cut off, notes are read and written",
     clusters=[replicas],
@@ -44,9 +51,14 @@ readers_and_writers = planc.workload(  # :15
 async def test_with_one_replica_cut_off_notes_are_read_and_written(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(readers_and_writers, seconds=8.0) as run:  # :27
-        run.at(1.0, planc.isolate(planc.any_of(1, replicas), seconds=3.0))  # :28
-        run.at(  # :29
+
+    # > run readers_and_writers for 8s {
+    async with s.run(readers_and_writers, seconds=8.0) as run:
+        # > at 1s isolate any 1 of replicas for 3s
+        run.at(1.0, planc.isolate(planc.any_of(1, replicas), seconds=3.0))
+
+        # > at 5s slow links of any 1 of replicas by 60ms +/- 40ms for 2s
+        run.at(
             5.0,
             planc.slow(
                 planc.links_of(planc.any_of(1, replicas)),
@@ -55,15 +67,24 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
                 seconds=2.0,
             ),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :32
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :33
-    await s.expect(planc.availability() >= planc.quantity("60%"))  # :34
-    await s.expect(  # :35
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 60%
+    await s.expect(planc.availability() >= planc.quantity("60%"))
+
+    # > expect availability after heal >= 90%
+    await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )
 
 
-@planc.scenario(  # :38
+# > scenario "two readers never see a note go back in time" {
+@planc.scenario(
     PLAN,
     "two readers never see a note go back in time",
     clusters=[replicas],
@@ -72,8 +93,11 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     needs=["slow"],
 )
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
-    async with s.run(readers_and_writers, seconds=8.0) as run:  # :42
-        run.do(  # :43
+
+    # > run readers_and_writers for 8s {
+    async with s.run(readers_and_writers, seconds=8.0) as run:
+        # > slow links n1 -> n2, n3 by 200ms +/- 20ms
+        run.do(
             planc.slow(
                 planc.links_to(
                     planc.node(replicas, "n1"),
@@ -83,10 +107,13 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
                 jitter=planc.quantity("20ms"),
             ),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :46
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :49
+# > scenario "{method} {path} gets {status}" {
+@planc.scenario(
     PLAN,
     planc.text(
         planc.var("method"),
@@ -98,7 +125,8 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
     clusters=[replicas],
     timeout=20.0,
 )
-@planc.cases(  # :49
+# ^
+@planc.cases(
     ["method", "path", "status"],
     [
         ("GET", "/health", 200),
@@ -113,8 +141,12 @@ async def test_gets(
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    reply = await s.http(  # :59
+
+    # > let reply = http method "{url(any 1 of replicas, http)}{path}"
+    reply = await s.http(
         method,
         planc.text(planc.url(planc.any_of(1, replicas), "http"), path),
     )
-    await s.expect(reply["status"] == status)  # :60
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)

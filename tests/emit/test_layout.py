@@ -93,15 +93,13 @@ def test_the_formatter_changes_nothing(width: int, expressions: list[Code]) -> N
     assert done.stdout.decode() == text
 
 
-def test_a_call_that_fits_with_its_comment_stays_on_its_line() -> None:
-    code = planc("crash", Constant("x" * 49))
+def test_a_comment_is_above_its_call_and_does_not_change_the_layout() -> None:
+    code = planc("crash", Constant("x" * 61))
 
-    short = lay_out(Statement(code, "await s.do(", ")", "a.plan:1"))
-    long = lay_out(Statement(code, "await s.do(", ")", "a_longer.plan:1"))
+    [line] = lay_out(Statement(code, "await s.do(", ")"))
 
-    assert len(short) == 1
-    assert len(short[0]) == 88
-    assert long == ["await s.do(planc.crash(  # a_longer.plan:1", '    "' + "x" * 49 + '",', "))"]
+    assert len(line) == 88
+    assert lay_out(Statement(code, "await s.do(", ")", ":1000")) == ["# :1000", line]
 
 
 def test_a_line_that_cannot_be_split_is_marked_fmt_skip() -> None:

@@ -6,14 +6,16 @@ import ast
 import re
 from collections.abc import Iterator
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
+from planc import pipeline
 from planc_runtime.plan.sourcemap import module_map
 
 CASES = Path(__file__).parent / "cases"
 MODULES = sorted(CASES.glob("*/generated/**/*.py"))
-COMMENT = re.compile(r"# (\S+\.plan)?:(\d+)(  # fmt: skip)?$")
+COMMENT = re.compile(r" *# :(\d+)")
 ACTIONS = re.compile(r"crash|partition|skew|together|pick|repeat|fault|heal|pause|for_each|when")
 
 
@@ -26,26 +28,18 @@ def calls(tree: ast.Module) -> Iterator[ast.expr | ast.stmt]:
             yield node
 
 
-def expected(lines: list[str], node: ast.expr | ast.stmt) -> tuple[str, int] | None:
-    """Read the source mark of a node, which is on its first line."""
-    match = COMMENT.search(lines[node.lineno - 1])
-    return (match[1] or "", int(match[2])) if match else None
-
-
 @pytest.mark.parametrize("module", MODULES, ids=lambda path: path.stem)
 def test_every_line_is_found(module: Path) -> None:
-    text = module.read_text("utf-8")
-    found = module_map(str(module))
+    """The quotes must lead to the lines whose numbers the emitter wrote in their place."""
+    case = CASES / module.relative_to(CASES).parts[0]
+    with mock.patch("planc.emit.source_line_comments.quote_lines", lambda text, plan: text):
+        modules = pipeline.compile(root=case, cache=False).modules
+    [numbered] = (each.text for each in modules if case / each.output == module)
+    lines, found = numbered.split("\n"), module_map(str(module))
     checked = 0
-    for node in calls(ast.parse(text)):
-        wanted = expected(text.split("\n"), node)
-        if wanted is not None:
-            assert found.comment_for(node.lineno) == wanted, ast.unparse(node)[:80]
+    for node in calls(ast.parse(numbered)):
+        if match := COMMENT.fullmatch(lines[node.lineno - 2]):
+            assert found.comment_for(node.lineno) == ("", int(match[1])), ast.unparse(node)[:80]
             checked += 1
     assert checked > 0
-
-
-@pytest.mark.parametrize("module", MODULES, ids=lambda path: path.stem)
-def test_no_mark_follows_a_closing_bracket_line(module: Path) -> None:
-    lines = module.read_text("utf-8").splitlines()
-    assert [line for line in lines if line.lstrip()[:1] in ")]}" and COMMENT.search(line)] == []
+    assert not found.unresolved

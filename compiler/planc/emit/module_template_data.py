@@ -14,7 +14,7 @@ from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
 from planc.emit.prerequisite_collector import needs, user_code
-from planc.emit.pretty_printer import Statement, fits, lay_out
+from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
     Argument,
@@ -130,7 +130,9 @@ class _Module:
         if isinstance(node, m.FaultDeclaration):
             return Block(tuple(self.fault(node)), function=True)
         name = self.names.allocate(node.key, identifier(node.name))
-        code = Declarations(self.exprs, self.marks).lower(node)
+        code: Code = Declarations(self.exprs, self.marks).lower(node)
+        if not isinstance(node, m.Let):
+            code = spread(code)
         comment = self.marks.comment(node)
         return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
 
@@ -143,7 +145,7 @@ class _Module:
         actions = Actions(Expressions(self.names, local), self.marks)
         code = planc("fault", Constant(node.name), *actions.arguments(node.body, node))
         body = lay_out(Statement(code, "return ", comment=comment), 1)
-        return [*signature(f"def {name}", typed, "planc.Action", comment), *body]
+        return [f"# {comment}", *signature(f"def {name}", typed, "planc.Action"), *body]
 
 
 class _PlanModule(_Module):
@@ -173,7 +175,7 @@ class _PlanModule(_Module):
         arguments += constants({"about": plan.about or None, "seed": plan.seed})
         arguments += constants({"simulator": plan.simulator, "version": MODULE})
         comment = self.marks.at(plan.path, plan.line)
-        return lay_out(Statement(planc("plan", *arguments), "PLAN = ", comment=comment))
+        return lay_out(Statement(spread(planc("plan", *arguments)), "PLAN = ", comment=comment))
 
     def scenario(self, node: m.Scenario, test: str) -> Block:
         local = self.names.inside(m.references(node))
@@ -184,11 +186,11 @@ class _PlanModule(_Module):
         for table in self.tables(node, parameters):
             lines += lay_out(Statement(table, "@", comment=comment))
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
-        lines += signature(f"async def {test}", typed, "None", None)
+        lines += signature(f"async def {test}", typed, "None")
         lines += ScenarioBodyWriter(self.names, local, self.marks).body(node)
         return Block(tuple(lines), function=True)
 
-    def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Call:
+    def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Code:
         title = _TitleExpressions(self.names, parameters).lower(node.title)
         arguments = [Argument(Variable("PLAN")), Argument(title)]
         for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
@@ -217,7 +219,7 @@ class _PlanModule(_Module):
             arguments.append(keyword("needs", strings(labels)))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
-        return planc("scenario", *arguments)
+        return spread(planc("scenario", *arguments))
 
     def run(self, function: str | m.Client) -> Code:
         """Lower a Python reference or a Python client."""
@@ -233,7 +235,7 @@ class _PlanModule(_Module):
         if node.cases is not None:
             names = strings(tuple(parameters[each] for each in node.cases.columns))
             rows = [row_of(positional(*map(self.exprs.lower, row))) for row in node.cases.rows]
-            found.append(planc("cases", names, List(positional(*rows))))
+            found.append(planc("cases", names, spread(List(positional(*rows)))))
         return found
 
 
@@ -269,10 +271,9 @@ def add_blank_lines(blocks: list[Block]) -> list[Block]:
     ]
 
 
-def signature(head: str, parameters: list[str], returns: str, comment: str | None) -> list[str]:
+def signature(head: str, parameters: list[str], returns: str) -> list[str]:
     """Lay out the signature of a function."""
-    tail = f"  # {comment}" if comment else ""
-    line = f"{head}({', '.join(parameters)}) -> {returns}:{tail}"
+    line = f"{head}({', '.join(parameters)}) -> {returns}:"
     if fits(line) or not parameters:
         return [line]
-    return [f"{head}({tail}", *(f"    {each}," for each in parameters), f") -> {returns}:"]
+    return [f"{head}(", *(f"    {each}," for each in parameters), f") -> {returns}:"]

@@ -15,6 +15,7 @@ from planc.emit.python_tree import (
     Bracketed,
     Call,
     Code,
+    Dict,
     Lambda,
     Method,
     Negative,
@@ -29,7 +30,7 @@ INDENT = "    "
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """`before expression after  # comment`, where `before` may be `x = await ` and `after` `:`."""
+    """`before expression after` below a comment. `before` may be `x = await ` and `after` `:`."""
 
     expression: Code
     before: str = ""
@@ -60,8 +61,17 @@ def _count_wide(line: str) -> int:
     return sum(not character.isascii() for character in line)
 
 
-def _comment_suffix(comment: str | None) -> str:
-    return f"  # {comment}" if comment is not None else ""
+def spread(code: Code) -> Code:
+    """Put each argument, and each entry of a dict among them, on its own line even if they fit.
+
+    They are separate lines in the plan, so edits to two of them must merge in the module too.
+    """
+    if isinstance(code, Bracketed) and code.arguments:
+        code.must_break = True
+        for argument in code.arguments:
+            if isinstance(argument.value, Dict) and len(argument.value.arguments) > 1:
+                argument.value.must_break = True
+    return code
 
 
 class _Printer:
@@ -71,12 +81,8 @@ class _Printer:
     def print_with_comment(
         self, code: Code, indent: str, before: str, after: str, comment: str | None
     ) -> list[str]:
-        """Print code with its comment, which follows the opening bracket if the code is split."""
-        tail = _comment_suffix(comment)
-        one_line = not code.must_break and fits(indent + before + code.flat + after + tail)
-        if one_line or not isinstance(code, Bracketed) or not code.arguments:
-            return self.print(code, indent, before, after + tail)
-        return self.bracketed(code, indent, before, after, tail)
+        above = [] if comment is None else [f"{indent}# {comment}"]
+        return above + self.print(code, indent, before, after)
 
     def print(self, code: Code, indent: str, before: str, after: str) -> list[str]:
         if not code.must_break:
@@ -103,12 +109,10 @@ class _Printer:
         self.unstable = self.unstable or _could_be_split(code)
         return [indent + before + code.flat + after]
 
-    def bracketed(
-        self, code: Bracketed, indent: str, before: str, after: str, comment: str = ""
-    ) -> list[str]:
+    def bracketed(self, code: Bracketed, indent: str, before: str, after: str) -> list[str]:
         # The comma of a one-element tuple is not a magic trailing comma.
         self.unstable = self.unstable or code.closing == ",)"
-        lines = [indent + before + code.opening + comment]
+        lines = [indent + before + code.opening]
         self.unstable = self.unstable or not fits(lines[0])
         for argument in code.arguments:
             lines += self.argument(argument, indent + INDENT)

@@ -10,7 +10,7 @@ from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_scenario
 from planc.emit.declaration_lowering import Declarations
 from planc.emit.expression_lowering import Expressions
-from planc.emit.pretty_printer import INDENT, Statement, lay_out
+from planc.emit.pretty_printer import INDENT, Statement, lay_out, spread
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
 from planc.emit.source_line_comments import SourceMarks
@@ -44,7 +44,7 @@ class ScenarioBodyWriter:
             later, self.lines = self.lines, []
             named = any(re.search(rf"\b{name}\b", line.partition("  # ")[0]) for line in later)
             code = call("s.cluster", *Declarations(self.exprs, self.marks).cluster(cluster))
-            self.write(code, 1, cluster, before=f"{name} = await " if named else "await ")
+            self.write(spread(code), 1, cluster, before=f"{name} = await " if named else "await ")
             self.lines += later
         return self.lines
 
@@ -52,6 +52,10 @@ class ScenarioBodyWriter:
         self, code: Code, depth: int, node: m.Item, before: str = "await ", after: str = ""
     ) -> None:
         comment = self.marks.comment(node)
+        # Git merges two edits only if an unchanged line is between them. A formatter would remove
+        # that line at the start of a block.
+        if not self.lines or not self.lines[-1].endswith(":"):
+            self.lines.append("")
         self.lines += lay_out(Statement(code, before, after, comment), depth)
 
     def block(self, body: tuple[m.Statement, ...], depth: int) -> None:

@@ -1,11 +1,18 @@
-"""Formatter of the comments that map generated Python lines back to their lines in the plan."""
+"""Formatter of the comments that map generated Python lines back to their lines in the plan.
+
+The emitter numbers the lines. `quote_lines` replaces the numbers in a module that people keep.
+"""
 
 from __future__ import annotations
 
 import posixpath
+import re
 
 from planc import model as m
 from planc.emit.literals import comment
+from planc_vocabulary.source_marks import PlanCursor
+
+_NUMBERED = re.compile(r"^( *)# :(\d+)$", re.MULTILINE)
 
 
 class SourceMarks:
@@ -22,3 +29,9 @@ class SourceMarks:
         if path == self.path:
             return f":{line}"
         return f"{comment(posixpath.relpath(path, self.folder or '.'))}:{line}"
+
+
+def quote_lines(module: str, plan: str) -> str:
+    """Replace the line numbers in a module's marks with the text of those lines of the plan."""
+    cursor = PlanCursor(plan)
+    return _NUMBERED.sub(lambda mark: mark[1] + cursor.mark_for(int(mark[2])), module)

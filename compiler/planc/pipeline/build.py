@@ -92,13 +92,18 @@ class Build:
         from planc.emit.module_renderer import emit
 
         module = emit(plan, partial(self.place, output_path(self.config, plan.path)))
-        return {"module": module.text, "index": index(plan, module.tests)}
+        return {"module": self.quoted(module.text, plan.path), "index": index(plan, module.tests)}
 
     def library_module(self, library: Library) -> str:
         from planc.emit.module_renderer import emit_library
 
         module_path = output_path(self.config, library.path, library=True)
-        return emit_library(library, partial(self.place, module_path))
+        return self.quoted(emit_library(library, partial(self.place, module_path)), library.path)
+
+    def quoted(self, module: str, path: str) -> str:
+        from planc.emit.source_line_comments import quote_lines
+
+        return quote_lines(module, self.source(path).text)
 
     def place(self, module: str, library: str) -> str:
         """Return the path of a library's module relative to another module."""

@@ -5,11 +5,13 @@ The module has no generated-code header and no references to its plan, so planc 
 
 from __future__ import annotations
 
-import io
-import tokenize
+import re
 
 from planc import model as m
 from planc.emit.module_renderer import emit
+
+_MARK = re.compile(r"^(?:\n +| *)# .*:\d+\n", re.MULTILINE)
+"""A source mark, with the blank line that precedes it inside a function."""
 
 
 def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
@@ -17,7 +19,7 @@ def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
     single_scenario_plan = plan.changed(
         path=path, scenarios=(scenario,), declarations=_dependencies(plan, scenario), allows=()
     )
-    lines = _without_comments(emit(single_scenario_plan).text).splitlines(keepends=True)
+    lines = _MARK.sub("", emit(single_scenario_plan).text).splitlines(keepends=True)
     return "".join(lines[2:]).replace("\n\n\n\n", "\n\n\n").lstrip("\n")
 
 
@@ -32,13 +34,3 @@ def _dependencies(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AnyDeclaration,
         keys |= new_keys
         pending += new_keys
     return tuple(each for each in plan.declarations if each.key in keys)
-
-
-def _without_comments(text: str) -> str:
-    """Remove the comments that refer to the plan, except for the two header lines."""
-    lines = text.splitlines(keepends=True)
-    for token in tokenize.generate_tokens(io.StringIO(text).readline):
-        if token.type == tokenize.COMMENT and token.start[0] > 2:
-            row, column = token.start
-            lines[row - 1] = lines[row - 1][:column].rstrip() + "\n"
-    return "".join(lines)

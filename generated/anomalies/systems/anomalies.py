@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-anomalies = planc.schedule(  # :6
+# > schedule anomalies {
+anomalies = planc.schedule(
     "anomalies",
     planc.interleaving(
         "dirty write",
@@ -394,7 +395,8 @@ anomalies = planc.schedule(  # :6
     ),
 )
 
-locks = planc.schedule(  # :284
+# > schedule locks {
+locks = planc.schedule(
     "locks",
     planc.interleaving(
         "lost update of rows read for update",

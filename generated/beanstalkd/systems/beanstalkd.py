@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-beanstalkd = planc.service(  # :4
+# > service beanstalkd {
+beanstalkd = planc.service(
     "beanstalkd",
     folder="plans/beanstalkd/systems",
     command=planc.text(
@@ -20,7 +21,10 @@ beanstalkd = planc.service(  # :4
         planc.var("param")["segment"],
     ),
     ports={"jobs": 11300},
-    params={"sync_ms": 0, "segment": 10485760},
+    params={
+        "sync_ms": 0,
+        "segment": 10485760,
+    },
     needs=[planc.binary("beanstalkd", package="beanstalkd")],
     ready=planc.ready(planc.tcp_open("jobs"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=2.0),
@@ -32,7 +36,8 @@ beanstalkd = planc.service(  # :4
     },
 )
 
-jobs = planc.client(  # :18
+# > client jobs over python "jobs:Jobs" on port jobs {
+jobs = planc.client(
     "jobs",
     over="python",
     folder="plans/beanstalkd/systems",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-cache = planc.service(  # :3
+# > service cache {
+cache = planc.service(
     "cache",
     folder="plans/cache/systems",
     python="mini_redis:main",
@@ -14,7 +15,8 @@ cache = planc.service(  # :3
     plants={"forgets_the_sum": planc.plant("starts every increment from zero")},
 )
 
-cached = planc.client(  # :12
+# > client cached over redis on port redis {
+cached = planc.client(
     "cached",
     over="redis",
     port="redis",
@@ -47,7 +49,8 @@ cached = planc.client(  # :12
     timeout=1.0,
 )
 
-pinger = planc.client(  # :21
+# > client pinger over python "checks:Pinger" on port redis {
+pinger = planc.client(
     "pinger",
     over="python",
     folder="plans/cache/systems",

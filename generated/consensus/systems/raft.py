@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-raft_kv = planc.service(  # :4
+# > service raft_kv {
+raft_kv = planc.service(
     "raft_kv",
     folder="plans/consensus/systems",
     python="raft_kv.server:main",
@@ -108,7 +109,8 @@ raft_kv = planc.service(  # :4
     },
 )
 
-kv = planc.client(  # :56
+# > client kv over http on port http {
+kv = planc.client(
     "kv",
     over="http",
     port="http",
@@ -144,7 +146,8 @@ kv = planc.client(  # :56
     timeout=1.5,
 )
 
-roaming_kv = planc.client(  # :66
+# > client roaming_kv over http on port http {
+roaming_kv = planc.client(
     "roaming_kv",
     over="http",
     port="http",
@@ -181,7 +184,8 @@ roaming_kv = planc.client(  # :66
     route="any",
 )
 
-forwarding_kv = planc.client(  # :77
+# > client forwarding_kv over http on port http {
+forwarding_kv = planc.client(
     "forwarding_kv",
     over="http",
     port="http",
@@ -218,7 +222,8 @@ forwarding_kv = planc.client(  # :77
     route="any",
 )
 
-weak_kv = planc.client(  # :88
+# > client weak_kv over http on port http {
+weak_kv = planc.client(
     "weak_kv",
     over="http",
     port="http",
@@ -255,7 +260,8 @@ weak_kv = planc.client(  # :88
     route="any",
 )
 
-admin = planc.client(  # :99
+# > client admin over http on port http {
+admin = planc.client(
     "admin",
     over="http",
     port="http",

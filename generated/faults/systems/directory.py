@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-directory = planc.service(  # :3
+# > service directory {
+directory = planc.service(
     "directory",
     folder="plans/faults/systems",
     python="directory:main",
@@ -16,7 +17,8 @@ directory = planc.service(  # :3
     ),
 )
 
-caller = planc.client(  # :9
+# > client caller over http on port http {
+caller = planc.client(
     "caller",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-juror = planc.service(  # :3
+# > service juror {
+juror = planc.service(
     "juror",
     folder="plans/faults/systems",
     python="jury:main",
@@ -29,7 +30,8 @@ juror = planc.service(  # :3
     },
 )
 
-clerk = planc.client(  # :19
+# > client clerk over http on port http {
+clerk = planc.client(
     "clerk",
     over="http",
     port="http",

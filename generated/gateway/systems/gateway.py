@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-gateway = planc.service(  # :3
+# > service gateway {
+gateway = planc.service(
     "gateway",
     folder="plans/gateway/systems",
     python="gateway.app:main",
@@ -93,7 +94,8 @@ gateway = planc.service(  # :3
     },
 )
 
-secure_gateway = planc.service(  # :52
+# > service secure_gateway {
+secure_gateway = planc.service(
     "secure_gateway",
     folder="plans/gateway/systems",
     python="gateway.app:main",
@@ -121,7 +123,8 @@ secure_gateway = planc.service(  # :52
     },
 )
 
-exchange = planc.service(  # :68
+# > service exchange {
+exchange = planc.service(
     "exchange",
     folder="plans/gateway/systems",
     python="exchange:main",
@@ -138,7 +141,8 @@ exchange = planc.service(  # :68
     stop=planc.stop("SIGTERM", kill_after=3.0),
 )
 
-office = planc.service(  # :77
+# > service office {
+office = planc.service(
     "office",
     folder="plans/gateway/systems",
     python="office:main",
@@ -150,7 +154,8 @@ office = planc.service(  # :77
     stop=planc.stop("SIGTERM", kill_after=3.0),
 )
 
-door = planc.client(  # :85
+# > client door over http on port http {
+door = planc.client(
     "door",
     over="http",
     port="http",
@@ -180,7 +185,8 @@ door = planc.client(  # :85
     ],
 )
 
-session = planc.client(  # :90
+# > client session over http on port http {
+session = planc.client(
     "session",
     over="http",
     port="http",
@@ -200,7 +206,8 @@ session = planc.client(  # :90
     ],
 )
 
-operator = planc.client(  # :94
+# > client operator over http on port http {
+operator = planc.client(
     "operator",
     over="http",
     port="http",
@@ -217,7 +224,8 @@ operator = planc.client(  # :94
     token=planc.token(session, "token", "admin"),
 )
 
-archive = planc.client(  # :101
+# > client archive over http on port http {
+archive = planc.client(
     "archive",
     over="http",
     port="http",
@@ -242,7 +250,8 @@ archive = planc.client(  # :101
     token=planc.token(session, "token", "admin"),
 )
 
-editor = planc.client(  # :107
+# > client editor over http on port http {
+editor = planc.client(
     "editor",
     over="http",
     port="http",
@@ -267,7 +276,8 @@ editor = planc.client(  # :107
     token=planc.token(session, "token", "editor"),
 )
 
-guest = planc.client(  # :114
+# > client guest over http on port http {
+guest = planc.client(
     "guest",
     over="http",
     port="http",
@@ -308,7 +318,8 @@ guest = planc.client(  # :114
     token=planc.token(session, "token", "editor"),
 )
 
-clerk = planc.client(  # :121
+# > client clerk over http on port http {
+clerk = planc.client(
     "clerk",
     over="http",
     port="http",
@@ -324,7 +335,8 @@ clerk = planc.client(  # :121
     timeout=1.0,
 )
 
-refusable_clerk = planc.client(  # :128
+# > client refusable_clerk over http on port http {
+refusable_clerk = planc.client(
     "refusable_clerk",
     over="http",
     port="http",
@@ -346,14 +358,16 @@ refusable_clerk = planc.client(  # :128
     timeout=1.0,
 )
 
-anybody = planc.client(  # :134
+# > client anybody over http on port https {
+anybody = planc.client(
     "anybody",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
 )
 
-with_tls_1_3 = planc.client(  # :138
+# > client with_tls_1_3 over http on port https {
+with_tls_1_3 = planc.client(
     "with_tls_1_3",
     over="http",
     port="https",
@@ -361,7 +375,8 @@ with_tls_1_3 = planc.client(  # :138
     tls=planc.tls(version="1.3"),
 )
 
-with_tls_1_2 = planc.client(  # :143
+# > client with_tls_1_2 over http on port https {
+with_tls_1_2 = planc.client(
     "with_tls_1_2",
     over="http",
     port="https",
@@ -369,7 +384,8 @@ with_tls_1_2 = planc.client(  # :143
     tls=planc.tls(version="1.2"),
 )
 
-with_tls_1_1 = planc.client(  # :148
+# > client with_tls_1_1 over http on port https {
+with_tls_1_1 = planc.client(
     "with_tls_1_1",
     over="http",
     port="https",
@@ -377,7 +393,8 @@ with_tls_1_1 = planc.client(  # :148
     tls=planc.tls(version="1.1"),
 )
 
-colleague = planc.client(  # :153
+# > client colleague over http on port https {
+colleague = planc.client(
     "colleague",
     over="http",
     port="https",
@@ -385,7 +402,8 @@ colleague = planc.client(  # :153
     tls=planc.tls(shows="mutual"),
 )
 
-latecomer = planc.client(  # :158
+# > client latecomer over http on port https {
+latecomer = planc.client(
     "latecomer",
     over="http",
     port="https",
@@ -393,7 +411,8 @@ latecomer = planc.client(  # :158
     tls=planc.tls(shows="expired"),
 )
 
-stranger = planc.client(  # :163
+# > client stranger over http on port https {
+stranger = planc.client(
     "stranger",
     over="http",
     port="https",

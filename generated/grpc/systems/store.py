@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-grpc_store = planc.service(  # :3
+# > service grpc_store {
+grpc_store = planc.service(
     "grpc_store",
     folder="plans/grpc/systems",
     python="grpc_store:main",
@@ -30,12 +31,14 @@ grpc_store = planc.service(  # :3
     },
 )
 
-kv = planc.client(  # :14
+# > client kv over grpc "store.proto" on port rpc {
+kv = planc.client(
     "kv",
     over="grpc",
     port="rpc",
     operations=[
-        planc.operation(  # :15
+        # > read(k) grpc Store.Get { key: k } returns message.value
+        planc.operation(
             "read",
             ["k"],
             planc.request(
@@ -47,7 +50,8 @@ kv = planc.client(  # :14
             ),
             returns=planc.var("message")["value"],
         ),
-        planc.operation(  # :16
+        # > write(k, v) grpc Store.Put { key: k, value: v }
+        planc.operation(
             "write",
             ["k", "v"],
             planc.request(
@@ -58,7 +62,8 @@ kv = planc.client(  # :14
                 "CssCCh5wbGFucy9ncnBjL3N5c3RlbXMvc3RvcmUucHJvdG8SDWV4YW1wbGUuc3RvcmUaH2dvb2dsZS9wcm90b2J1Zi90aW1lc3RhbXAucHJvdG8iYgoFRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhAKCHJldmlzaW9uGAMgASgDEisKB3dyaXR0ZW4YBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkwKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhUKCGV4cGVjdGVkGAMgASgMSACIAQFCCwoJX2V4cGVjdGVkMj8KBVN0b3JlEjYKA1B1dBIZLmV4YW1wbGUuc3RvcmUuUHV0UmVxdWVzdBoULmV4YW1wbGUuc3RvcmUuRW50cnliBnByb3RvMw==",
             ),
         ),
-        planc.operation(  # :17
+        # > cas(k, old, new) grpc Store.Put { key: k, value: new, expected: old }
+        planc.operation(
             "cas",
             ["k", "old", "new"],
             planc.request(
@@ -79,12 +84,14 @@ kv = planc.client(  # :14
     timeout=1.0,
 )
 
-feed = planc.client(  # :21
+# > client feed over grpc "store.proto" on port rpc {
+feed = planc.client(
     "feed",
     over="grpc",
     port="rpc",
     operations=[
-        planc.operation(  # :22
+        # > changes(k, last) grpc Store.Watch { key: k } until message.value == l...
+        planc.operation(
             "changes",
             ["k", "last"],
             planc.request(
@@ -97,7 +104,8 @@ feed = planc.client(  # :21
             ),
             returns=planc.var("messages")["value"],
         ),
-        planc.operation(  # :23
+        # > follow(k) grpc Store.Watch { key: k, after: resume } returns message....
+        planc.operation(
             "follow",
             ["k"],
             planc.request(

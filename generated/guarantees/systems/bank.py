@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-bank = planc.service(  # :3
+# > service bank {
+bank = planc.service(
     "bank",
     folder="plans/guarantees/systems",
     python="bank:main",
@@ -27,7 +28,8 @@ bank = planc.service(  # :3
     },
 )
 
-counter = planc.client(  # :15
+# > client counter over http on port http {
+counter = planc.client(
     "counter",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-events = planc.service(  # :3
+# > service events {
+events = planc.service(
     "events",
     folder="plans/guarantees/systems",
     python="events:main",
@@ -28,7 +29,8 @@ events = planc.service(  # :3
     },
 )
 
-keys = planc.client(  # :16
+# > client keys over http on port http {
+keys = planc.client(
     "keys",
     over="http",
     port="http",
@@ -49,7 +51,8 @@ keys = planc.client(  # :16
     timeout=2.0,
 )
 
-watcher = planc.client(  # :23
+# > client watcher over python "events:Watcher" on port http {
+watcher = planc.client(
     "watcher",
     over="python",
     folder="plans/guarantees/systems",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-gossip = planc.service(  # :3
+# > service gossip {
+gossip = planc.service(
     "gossip",
     folder="plans/guarantees/systems",
     python="gossip:main",
@@ -30,7 +31,8 @@ gossip = planc.service(  # :3
     },
 )
 
-labels = planc.client(  # :16
+# > client labels over http on port http {
+labels = planc.client(
     "labels",
     over="http",
     port="http",
@@ -58,7 +60,8 @@ labels = planc.client(  # :16
     timeout=2.0,
 )
 
-likes = planc.client(  # :23
+# > client likes over http on port http {
+likes = planc.client(
     "likes",
     over="http",
     port="http",

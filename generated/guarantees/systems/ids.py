@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-ids = planc.service(  # :3
+# > service ids {
+ids = planc.service(
     "ids",
     folder="plans/guarantees/systems",
     python="ids:main",
@@ -27,7 +28,8 @@ ids = planc.service(  # :3
     },
 )
 
-numbers = planc.client(  # :15
+# > client numbers over http on port http {
+numbers = planc.client(
     "numbers",
     over="http",
     port="http",

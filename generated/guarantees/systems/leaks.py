@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-leaks = planc.service(  # :3
+# > service leaks {
+leaks = planc.service(
     "leaks",
     folder="plans/guarantees/systems",
     python="leaks:main",
@@ -25,7 +26,8 @@ leaks = planc.service(  # :3
     },
 )
 
-visitor = planc.client(  # :15
+# > client visitor over http on port http {
+visitor = planc.client(
     "visitor",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-locks = planc.service(  # :3
+# > service locks {
+locks = planc.service(
     "locks",
     folder="plans/guarantees/systems",
     python="locks:main",
@@ -28,7 +29,8 @@ locks = planc.service(  # :3
     },
 )
 
-keys = planc.client(  # :19
+# > client keys over http on port http {
+keys = planc.client(
     "keys",
     over="http",
     port="http",
@@ -68,7 +70,8 @@ keys = planc.client(  # :19
     timeout=2.0,
 )
 
-files = planc.client(  # :27
+# > client files over http on port http {
+files = planc.client(
     "files",
     over="http",
     port="http",

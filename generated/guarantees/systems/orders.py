@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-storefront = planc.service(  # :3
+# > service storefront {
+storefront = planc.service(
     "storefront",
     folder="plans/guarantees/systems",
     python="orders:storefront",
@@ -23,7 +24,8 @@ storefront = planc.service(  # :3
     },
 )
 
-warehouse = planc.service(  # :17
+# > service warehouse {
+warehouse = planc.service(
     "warehouse",
     folder="plans/guarantees/systems",
     python="orders:warehouse",
@@ -34,7 +36,8 @@ warehouse = planc.service(  # :17
     },
 )
 
-shop = planc.client(  # :25
+# > client shop over http on port http {
+shop = planc.client(
     "shop",
     over="http",
     port="http",
@@ -75,7 +78,8 @@ shop = planc.client(  # :25
     timeout=2.0,
 )
 
-stock = planc.client(  # :32
+# > client stock over http on port http {
+stock = planc.client(
     "stock",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-permits = planc.service(  # :3
+# > service permits {
+permits = planc.service(
     "permits",
     folder="plans/guarantees/systems",
     python="permits:main",
@@ -29,7 +30,8 @@ permits = planc.service(  # :3
     },
 )
 
-turnstile = planc.client(  # :15
+# > client turnstile over http on port http {
+turnstile = planc.client(
     "turnstile",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-replicas = planc.service(  # :3
+# > service replicas {
+replicas = planc.service(
     "replicas",
     folder="plans/guarantees/systems",
     python="replicas:main",
@@ -27,7 +28,8 @@ replicas = planc.service(  # :3
     },
 )
 
-kv = planc.client(  # :15
+# > client kv over http on port http {
+kv = planc.client(
     "kv",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-transactions = planc.service(  # :3
+# > service transactions {
+transactions = planc.service(
     "transactions",
     folder="plans/guarantees/systems",
     python="transactions:main",
@@ -27,7 +28,8 @@ transactions = planc.service(  # :3
     },
 )
 
-sql = planc.client(  # :17
+# > client sql over http on port http {
+sql = planc.client(
     "sql",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-balancer = planc.service(  # :5
+# > service balancer {
+balancer = planc.service(
     "balancer",
     folder="plans/haproxy/systems",
     command=planc.text("haproxy -db -f ", planc.var("node")["data"], "/haproxy.cfg"),
@@ -57,7 +58,10 @@ balancer = planc.service(  # :5
             "\n    stats enable\n    stats uri /stats\n",
         ),
     },
-    ports={"front": 8080, "stats": 8404},
+    ports={
+        "front": 8080,
+        "stats": 8404,
+    },
     params={
         "balance": "roundrobin",
         "hash": "map-based",
@@ -114,11 +118,15 @@ balancer = planc.service(  # :5
     },
 )
 
-backend = planc.service(  # :81
+# > service backend {
+backend = planc.service(
     "backend",
     folder="plans/haproxy/systems",
     python="backend:main",
-    ports={"http": 8000, "agent": 8001},
+    ports={
+        "http": 8000,
+        "agent": 8001,
+    },
     params={
         "think": [planc.quantity("5ms"), planc.quantity("5ms"), planc.quantity("5ms")],
     },
@@ -132,7 +140,8 @@ backend = planc.service(  # :81
     },
 )
 
-web = planc.client(  # :93
+# > client web over http on port front {
+web = planc.client(
     "web",
     over="http",
     port="front",
@@ -158,7 +167,8 @@ web = planc.client(  # :93
     timeout=4.0,
 )
 
-nurse = planc.client(  # :101
+# > client nurse over http on port http {
+nurse = planc.client(
     "nurse",
     over="http",
     port="http",

@@ -4,11 +4,15 @@
 
 import planc_runtime.api as planc
 
-dht = planc.service(  # :4
+# > service dht {
+dht = planc.service(
     "dht",
     folder="plans/kademlia/systems",
     python="dht:main",
-    ports={"udp": 8468, "lines": 8469},
+    ports={
+        "udp": 8468,
+        "lines": 8469,
+    },
     needs=[planc.module("kademlia", wheel="kademlia")],
     ready=planc.ready(planc.tcp_open("lines"), within=20.0),
     status=planc.status(planc.python("neighbours:known")),
@@ -24,7 +28,8 @@ dht = planc.service(  # :4
     },
 )
 
-directory = planc.client(  # :19
+# > client directory over tcp on port lines {
+directory = planc.client(
     "directory",
     over="tcp",
     port="lines",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-hypervisor = planc.service(  # :5
+# > service hypervisor {
+hypervisor = planc.service(
     "hypervisor",
     folder="plans/machines/systems",
     python="agent:main",
@@ -43,7 +44,8 @@ hypervisor = planc.service(  # :5
     },
 )
 
-control = planc.client(  # :30
+# > client control over http on port http {
+control = planc.client(
     "control",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-vm = planc.service(  # :3
+# > service vm {
+vm = planc.service(
     "vm",
     folder="plans/machines/systems",
     python="vm:main",
@@ -18,7 +19,8 @@ vm = planc.service(  # :3
     plants={"resumes_the_stopped": planc.plant("resumes a machine that was stopped")},
 )
 
-control = planc.client(  # :13
+# > client control over http on port http {
+control = planc.client(
     "control",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-store = planc.service(  # :5
+# > service store {
+store = planc.service(
     "store",
     folder="plans/mesh/systems",
     command=planc.text(
@@ -43,12 +44,16 @@ store = planc.service(  # :5
     },
 )
 
-api = planc.service(  # :26
+# > service api {
+api = planc.service(
     "api",
     folder="plans/mesh/systems",
     python="mesh.api:main",
     ports={"http": 8000},
-    params={"most_asked": 1000, "most_open": 5000},
+    params={
+        "most_asked": 1000,
+        "most_open": 5000,
+    },
     needs=[
         planc.module("redis", wheel="redis"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -81,7 +86,8 @@ api = planc.service(  # :26
     },
 )
 
-agent = planc.service(  # :49
+# > service agent {
+agent = planc.service(
     "agent",
     folder="plans/mesh/systems",
     python="mesh.agent:main",
@@ -111,7 +117,8 @@ agent = planc.service(  # :49
     },
 )
 
-visitor = planc.client(  # :69
+# > client visitor over python "visitor:Visitor" on port http {
+visitor = planc.client(
     "visitor",
     over="python",
     folder="plans/mesh/systems",
@@ -122,7 +129,8 @@ visitor = planc.client(  # :69
     route="each",
 )
 
-operator = planc.client(  # :77
+# > client operator over redis on port redis {
+operator = planc.client(
     "operator",
     over="redis",
     port="redis",
@@ -141,7 +149,8 @@ operator = planc.client(  # :77
     timeout=2.0,
 )
 
-desk = planc.client(  # :83
+# > client desk over http on port http {
+desk = planc.client(
     "desk",
     over="http",
     port="http",

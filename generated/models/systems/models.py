@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-worker = planc.service(  # :3
+# > service worker {
+worker = planc.service(
     "worker",
     folder="plans/models/systems",
     python="models.worker:main",
@@ -31,7 +32,8 @@ worker = planc.service(  # :3
     plants={"does_steps_again": planc.plant("runs a step again when it is retried")},
 )
 
-coordinator = planc.service(  # :16
+# > service coordinator {
+coordinator = planc.service(
     "coordinator",
     folder="plans/models/systems",
     python="models.coordinator:main",
@@ -77,7 +79,8 @@ coordinator = planc.service(  # :16
     },
 )
 
-library = planc.client(  # :43
+# > client library over http on port api {
+library = planc.client(
     "library",
     over="http",
     port="api",
@@ -134,7 +137,8 @@ library = planc.client(  # :43
     timeout=15.0,
 )
 
-features = planc.client(  # :53
+# > client features over http on port api {
+features = planc.client(
     "features",
     over="http",
     port="api",
@@ -157,7 +161,8 @@ features = planc.client(  # :53
     ],
 )
 
-old_reader = planc.client(  # :59
+# > client old_reader over http on port api {
+old_reader = planc.client(
     "old_reader",
     over="http",
     port="api",
@@ -183,7 +188,8 @@ old_reader = planc.client(  # :59
     ],
 )
 
-office = planc.client(  # :64
+# > client office over http on port api {
+office = planc.client(
     "office",
     over="http",
     port="api",
@@ -222,7 +228,8 @@ office = planc.client(  # :64
     ],
 )
 
-reader = planc.client(  # :70
+# > client reader over http on port api {
+reader = planc.client(
     "reader",
     over="http",
     port="api",

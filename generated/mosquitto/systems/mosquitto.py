@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-mosquitto = planc.service(  # :3
+# > service mosquitto {
+mosquitto = planc.service(
     "mosquitto",
     folder="plans/mosquitto/systems",
     command=planc.text("mosquitto -c ", planc.var("node")["data"], "/mosquitto.conf"),
@@ -42,7 +43,8 @@ mosquitto = planc.service(  # :3
     },
 )
 
-retained = planc.client(  # :28
+# > client retained over exec on port mqtt {
+retained = planc.client(
     "retained",
     over="exec",
     folder="plans/mosquitto/systems",

@@ -4,11 +4,15 @@
 
 import planc_runtime.api as planc
 
-replica = planc.service(  # :4
+# > service replica {
+replica = planc.service(
     "replica",
     folder="plans/pbft/systems",
     python="pbft.server:main",
-    ports={"http": 8000, "votes": 7000},
+    ports={
+        "http": 8000,
+        "votes": 7000,
+    },
     params={"patience": planc.quantity("500ms")},
     needs=[
         planc.module("cryptography", wheel="cryptography"),
@@ -57,7 +61,8 @@ replica = planc.service(  # :4
     },
 )
 
-registers = planc.client(  # :38
+# > client registers over python "pbft.client:Client" on port http {
+registers = planc.client(
     "registers",
     over="python",
     folder="plans/pbft/systems",
@@ -68,7 +73,8 @@ registers = planc.client(  # :38
     route="any",
 )
 
-registers_of_seven = planc.client(  # :46
+# > client registers_of_seven over python "pbft.client:ClientOfSeven" on ...
+registers_of_seven = planc.client(
     "registers_of_seven",
     over="python",
     folder="plans/pbft/systems",

@@ -4,11 +4,15 @@
 
 import planc_runtime.api as planc
 
-peer = planc.service(  # :4
+# > service peer {
+peer = planc.service(
     "peer",
     folder="plans/peers/systems",
     python="mailbox_api:main",
-    ports={"http": 8000, "peer": 9000},
+    ports={
+        "http": 8000,
+        "peer": 9000,
+    },
     needs=[
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
@@ -30,7 +34,8 @@ peer = planc.service(  # :4
     },
 )
 
-letters = planc.client(  # :21
+# > client letters over http on port http {
+letters = planc.client(
     "letters",
     over="http",
     port="http",

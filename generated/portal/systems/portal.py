@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-portal = planc.service(  # :3
+# > service portal {
+portal = planc.service(
     "portal",
     folder="plans/portal/systems",
     python="portal:main",
@@ -28,7 +29,8 @@ portal = planc.service(  # :3
     },
 )
 
-browser = planc.client(  # :17
+# > client browser over http on port https {
+browser = planc.client(
     "browser",
     over="http",
     port="https",
@@ -92,9 +94,12 @@ browser = planc.client(  # :17
             "convert",
             ["client", "v"],
             planc.flow(
-                planc.flow_call("login", planc.var("client")),  # :25
-                planc.flow_call("upload", planc.var("v"), name="id"),  # :26
-                planc.flow_call(  # :27
+                # > call login(client)
+                planc.flow_call("login", planc.var("client")),
+                # > let id = call upload(v)
+                planc.flow_call("upload", planc.var("v"), name="id"),
+                # > let page = call result(id) until code == 200 every 50ms within 5s
+                planc.flow_call(
                     "result",
                     planc.var("id"),
                     until=planc.var("code") == 200,
@@ -102,17 +107,20 @@ browser = planc.client(  # :17
                     every=0.05,
                     within=5.0,
                 ),
-                planc.flow_expect(  # :28
+                # > expect page == "PAGE {v}"
+                planc.flow_expect(
                     planc.var("page") == planc.text("PAGE ", planc.var("v")),
                 ),
-                planc.flow_call("discard", planc.var("id")),  # :29
+                # > call discard(id)
+                planc.flow_call("discard", planc.var("id")),
             ),
         ),
     ],
     cookies=True,
 )
 
-rooms = planc.client(  # :33
+# > client rooms over http on port https {
+rooms = planc.client(
     "rooms",
     over="http",
     port="https",
@@ -132,7 +140,8 @@ rooms = planc.client(  # :33
     cookies=True,
 )
 
-events = planc.client(  # :39
+# > client events over sse on port https {
+events = planc.client(
     "events",
     over="sse",
     port="https",
@@ -148,7 +157,8 @@ events = planc.client(  # :39
     cookies=True,
 )
 
-sockets = planc.client(  # :45
+# > client sockets over websocket on port https {
+sockets = planc.client(
     "sockets",
     over="websocket",
     port="https",

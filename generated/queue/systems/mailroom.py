@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-mailroom = planc.service(  # :3
+# > service mailroom {
+mailroom = planc.service(
     "mailroom",
     folder="plans/queue/systems",
     python="mailroom:main",
@@ -18,7 +19,8 @@ mailroom = planc.service(  # :3
     },
 )
 
-post = planc.client(  # :14
+# > client post over tcp on port lines {
+post = planc.client(
     "post",
     over="tcp",
     port="lines",
@@ -43,7 +45,8 @@ post = planc.client(  # :14
     timeout=1.0,
 )
 
-labels = planc.client(  # :21
+# > client labels over tcp on port lines {
+labels = planc.client(
     "labels",
     over="tcp",
     port="lines",
@@ -64,7 +67,8 @@ labels = planc.client(  # :21
     timeout=1.0,
 )
 
-numbers = planc.client(  # :28
+# > client numbers over tcp on port lines {
+numbers = planc.client(
     "numbers",
     over="tcp",
     port="lines",

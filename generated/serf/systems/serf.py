@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-serf = planc.service(  # :4
+# > service serf {
+serf = planc.service(
     "serf",
     folder="plans/serf/systems",
     command=planc.text(
@@ -36,8 +37,14 @@ serf = planc.service(  # :4
             '"\n}\n',
         ),
     },
-    ports={"gossip": 7946, "rpc": 7373},
-    params={"profile": "lan", "reconnect": "2s"},
+    ports={
+        "gossip": 7946,
+        "rpc": 7373,
+    },
+    params={
+        "profile": "lan",
+        "reconnect": "2s",
+    },
     needs=[
         planc.binary("serf", package="serf", path="/usr/bin"),
         planc.module("umsgpack", wheel="u-msgpack-python"),

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-shop = planc.service(  # :3
+# > service shop {
+shop = planc.service(
     "shop",
     folder="plans/shop/systems",
     python="shop:main",
@@ -26,7 +27,8 @@ shop = planc.service(  # :3
     },
 )
 
-counter = planc.client(  # :16
+# > client counter over http on port http {
+counter = planc.client(
     "counter",
     over="http",
     port="http",

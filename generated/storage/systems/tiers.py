@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-shelf = planc.service(  # :4
+# > service shelf {
+shelf = planc.service(
     "shelf",
     folder="plans/storage/systems",
     python="shelf:main",
@@ -21,7 +22,8 @@ shelf = planc.service(  # :4
     stop=planc.stop("SIGTERM", kill_after=2.0),
 )
 
-tiered = planc.service(  # :14
+# > service tiered {
+tiered = planc.service(
     "tiered",
     folder="plans/storage/systems",
     python="gate:main",
@@ -61,7 +63,8 @@ tiered = planc.service(  # :14
     },
 )
 
-objects = planc.client(  # :34
+# > client objects over http on port http {
+objects = planc.client(
     "objects",
     over="http",
     port="http",

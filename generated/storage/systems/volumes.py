@@ -4,11 +4,15 @@
 
 import planc_runtime.api as planc
 
-volume = planc.service(  # :4
+# > service volume {
+volume = planc.service(
     "volume",
     folder="plans/storage/systems",
     python="block_server:main",
-    ports={"http": 8000, "peer": 9000},
+    ports={
+        "http": 8000,
+        "peer": 9000,
+    },
     needs=[
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
@@ -31,7 +35,8 @@ volume = planc.service(  # :4
     },
 )
 
-blocks = planc.client(  # :21
+# > client blocks over http on port http {
+blocks = planc.client(
     "blocks",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-greeter = planc.service(  # :3
+# > service greeter {
+greeter = planc.service(
     "greeter",
     folder="plans/toolbox/systems",
     command=planc.text(
@@ -44,7 +45,8 @@ greeter = planc.service(  # :3
     },
 )
 
-guest = planc.client(  # :23
+# > client guest over http on port http {
+guest = planc.client(
     "guest",
     over="http",
     port="http",
@@ -58,7 +60,8 @@ guest = planc.client(  # :23
     ],
 )
 
-shell = planc.client(  # :27
+# > client shell over exec {
+shell = planc.client(
     "shell",
     over="exec",
     folder="plans/toolbox/systems",

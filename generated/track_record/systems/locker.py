@@ -4,12 +4,16 @@
 
 import planc_runtime.api as planc
 
-locker = planc.service(  # :5
+# > service locker {
+locker = planc.service(
     "locker",
     folder="plans/track_record/systems",
     python="locker:main",
     ports={"http": 8080},
-    params={"fenced": False, "work": planc.quantity("600ms")},
+    params={
+        "fenced": False,
+        "work": planc.quantity("600ms"),
+    },
     needs=[
         planc.module("starlette", wheel="starlette"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -27,7 +31,8 @@ locker = planc.service(  # :5
     stop=planc.stop("SIGTERM", kill_after=2.0),
 )
 
-numbers = planc.client(  # :18
+# > client numbers over http on port http {
+numbers = planc.client(
     "numbers",
     over="http",
     port="http",

@@ -4,21 +4,24 @@
 
 import planc_runtime.api as planc
 
-record_store = planc.service(  # :3
+# > service record_store {
+record_store = planc.service(
     "record_store",
     folder="plans/upgrade/systems",
     python="profiles:store",
     ports={"line": 7000},
 )
 
-api_v1 = planc.service(  # :8
+# > service api_v1 {
+api_v1 = planc.service(
     "api_v1",
     folder="plans/upgrade/systems",
     python="profiles:version_1",
     ports={"line": 7000},
 )
 
-api_v2 = planc.service(  # :13
+# > service api_v2 {
+api_v2 = planc.service(
     "api_v2",
     folder="plans/upgrade/systems",
     python="profiles:version_2",
@@ -33,7 +36,8 @@ api_v2 = planc.service(  # :13
     },
 )
 
-profiles = planc.client(  # :21
+# > client profiles over tcp on port line {
+profiles = planc.client(
     "profiles",
     over="tcp",
     port="line",

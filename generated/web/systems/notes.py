@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-notes = planc.service(  # :3
+# > service notes {
+notes = planc.service(
     "notes",
     folder="plans/web/systems",
     python="notes:main",
@@ -29,7 +30,8 @@ notes = planc.service(  # :3
     },
 )
 
-notebook = planc.client(  # :16
+# > client notebook over http on port http {
+notebook = planc.client(
     "notebook",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-broker = planc.service(  # :5
+# > service broker {
+broker = planc.service(
     "broker",
     folder="plans/track_record/systems/packages",
     python="amqtt_nodes:broker",
@@ -13,7 +14,8 @@ broker = planc.service(  # :5
     ready=planc.ready(planc.tcp_open("mqtt"), within=20.0),
 )
 
-app = planc.service(  # :12
+# > service app {
+app = planc.service(
     "app",
     folder="plans/track_record/systems/packages",
     python="amqtt_nodes:app",
@@ -23,7 +25,8 @@ app = planc.service(  # :12
     ready=planc.ready(planc.tcp_open("http"), within=20.0),
 )
 
-messages = planc.client(  # :20
+# > client messages over http on port http {
+messages = planc.client(
     "messages",
     over="http",
     port="http",

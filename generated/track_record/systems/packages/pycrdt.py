@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-server = planc.service(  # :5
+# > service server {
+server = planc.service(
     "server",
     folder="plans/track_record/systems/packages",
     python="pycrdt_nodes:server",
@@ -14,7 +15,8 @@ server = planc.service(  # :5
     ready=planc.ready(planc.tcp_open("ws"), within=20.0),
 )
 
-editor = planc.service(  # :13
+# > service editor {
+editor = planc.service(
     "editor",
     folder="plans/track_record/systems/packages",
     python="pycrdt_nodes:editor",
@@ -27,7 +29,8 @@ editor = planc.service(  # :13
     ),
 )
 
-edits = planc.client(  # :21
+# > client edits over http on port http {
+edits = planc.client(
     "edits",
     over="http",
     port="http",

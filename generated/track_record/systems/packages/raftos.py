@@ -4,11 +4,15 @@
 
 import planc_runtime.api as planc
 
-raftos = planc.service(  # :5
+# > service raftos {
+raftos = planc.service(
     "raftos",
     folder="plans/track_record/systems/packages",
     python="raftos_nodes:main",
-    ports={"http": 8000, "raft": 9000},
+    ports={
+        "http": 8000,
+        "raft": 9000,
+    },
     needs=[planc.module("raftos", wheel="raftos==0.2.6")],
     ready=planc.ready(planc.http("GET", "/status", port="http"), within=20.0),
     status=planc.status(
@@ -21,7 +25,8 @@ raftos = planc.service(  # :5
     },
 )
 
-kv = planc.client(  # :15
+# > client kv over http on port http {
+kv = planc.client(
     "kv",
     over="http",
     port="http",

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :2
+# > plan "Everything a plan can say" {
+PLAN = planc.plan(
     "Everything a plan can say",
     source="plans/everything.plan",
     owner="storage team",
@@ -12,19 +13,23 @@ PLAN = planc.plan(  # :2
     severity="critical",
     about="Each construct of the language once.",
     seed=7,
-    version=3,
+    version=4,
 )
 
 everything = planc.library("systems/everything.py")
 patience = planc.library("systems/patience.py")
 
-size = planc.let("size", 3)  # :15
+# > let size = 3
+size = planc.let("size", 3)
 
-half = planc.let("half", 1.5)  # :16
+# > let half = size / 2
+half = planc.let("half", 1.5)
 
-sizes = planc.let("sizes", [3, 5])  # :17
+# > let sizes = [3, 5]
+sizes = planc.let("sizes", [3, 5])
 
-store = planc.cluster(  # :19
+# > cluster store {
+store = planc.cluster(
     "store",
     planc.nodes(3, everything.etcd, zone="east"),
     planc.nodes(2, everything.etcd, zone="west"),
@@ -40,20 +45,26 @@ store = planc.cluster(  # :19
     retransmit=planc.quantity("200ms"),
 )
 
-registers = planc.workload(  # :29
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=everything.kv,
     clients=8,
     rate=planc.ramp(100.0, 1000.0, over=10.0),
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(20, "zipf", 1.1),
     values=planc.sized(10, planc.quantity("1KiB")),
     operations=1000,
     timeout=1.0,
 )
 
-closed = planc.workload(  # :40
+# > workload closed on store {
+closed = planc.workload(
     "closed",
     on=store,
     client=everything.custom,
@@ -63,18 +74,21 @@ closed = planc.workload(  # :40
 )
 
 
-def rolling_chaos(target: planc.Expr, pause: planc.Expr) -> planc.Action:  # :47
-    return planc.fault(  # :47
+# > fault rolling_chaos(target, pause) {
+def rolling_chaos(target: planc.Expr, pause: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "rolling_chaos",
-        planc.repeat_every(  # :48
+        # > repeat every 3s..6s {
+        planc.repeat_every(
             planc.between(3.0, 6.0),
-            planc.pick(  # :49
+            # > pick one {
+            planc.pick(
                 1,
-                planc.weight(  # :50
-                    3,
-                    planc.crash(planc.any_of(1, target), seconds=2.0),
-                ),
-                planc.weight(  # :51
+                # > weight 3 crash any 1 of target for 2s
+                planc.weight(3, planc.crash(planc.any_of(1, target), seconds=2.0)),
+                # > weight 2 { partition minority(target) | others for 3s }
+                planc.weight(
                     2,
                     planc.partition(
                         planc.minority(target),
@@ -82,17 +96,21 @@ def rolling_chaos(target: planc.Expr, pause: planc.Expr) -> planc.Action:  # :47
                         seconds=3.0,
                     ),
                 ),
-                planc.weight(  # :52
+                # > weight 1 {
+                planc.weight(
                     1,
-                    planc.do_wait(pause),  # :53
-                    planc.heal(),  # :54
+                    # > wait pause
+                    planc.do_wait(pause),
+                    # > heal
+                    planc.heal(),
                 ),
             ),
         ),
     )
 
 
-billing = planc.mock(  # :60
+# > mock billing {
+billing = planc.mock(
     "billing",
     [
         planc.route(
@@ -110,7 +128,8 @@ billing = planc.mock(  # :60
     port=8080,
 )
 
-vm = planc.machine(  # :66
+# > machine vm of etcd {
+vm = planc.machine(
     "vm",
     of=everything.etcd,
     client=everything.tool,
@@ -122,14 +141,16 @@ vm = planc.machine(  # :66
     ],
 )
 
-extras = planc.cluster(  # :302
+# > cluster extras {
+extras = planc.cluster(
     "extras",
     planc.nodes(1, everything.in_python, name="p"),
     planc.nodes(1, everything.by_exec, name="e"),
     planc.nodes(1, everything.by_python, name="q"),
 )
 
-shared = planc.workload(  # :344
+# > workload shared on store {
+shared = planc.workload(
     "shared",
     on=store,
     client=everything.kv,
@@ -137,7 +158,8 @@ shared = planc.workload(  # :344
     nodes=planc.group(planc.node(store, "gateway"), planc.any_of(1, store)),
 )
 
-outside = planc.mock(  # :350
+# > mock outside {
+outside = planc.mock(
     "outside",
     [
         planc.route(
@@ -154,7 +176,8 @@ outside = planc.mock(  # :350
 )
 
 
-@planc.scenario(  # :74
+# > scenario "role {role} on {path} gets {status} with {size}" for size i...
+@planc.scenario(
     PLAN,
     planc.text(
         "role ",
@@ -179,11 +202,17 @@ outside = planc.mock(  # :350
     mortal=True,
     user_code=["steps:do"],
 )
-@planc.for_values("size", sizes)  # :74
-@planc.for_values("zone_name", ["a", "b"])  # :74
-@planc.cases(  # :74
+# ^
+@planc.for_values("size", sizes)
+# ^
+@planc.for_values("zone_name", ["a", "b"])
+# ^
+@planc.cases(
     ["role", "method", "path", "status"],
-    [("admin", "DELETE", "/models/1", 200), ("viewer", "DELETE", "/models/1", 403)],
+    [
+        ("admin", "DELETE", "/models/1", 200),
+        ("viewer", "DELETE", "/models/1", 403),
+    ],
 )
 async def test_role_on_gets_with(
     s: planc.Scenario,
@@ -194,39 +223,67 @@ async def test_role_on_gets_with(
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    inner = await s.cluster("inner", planc.nodes(size, everything.etcd))  # :91
-    token = await s.call(everything.kv, "read", role, on=planc.leader(inner))  # :94
-    await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))  # :95
-    reply = await s.http(  # :96
+
+    # > cluster inner {
+    inner = await s.cluster(
+        "inner",
+        planc.nodes(size, everything.etcd),
+    )
+
+    # > let token = call kv.read(role) on leader(inner)
+    token = await s.call(everything.kv, "read", role, on=planc.leader(inner))
+
+    # > call kv.write("a", 1) on inner.n1
+    await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))
+
+    # > let reply = http method "{url(inner.n1, client)}{path}" header author...
+    reply = await s.http(
         method,
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
         headers={"authorization": planc.text("Bearer ", token)},
         timeout=5.0,
     )
-    await s.http(  # :97
+
+    # > http POST "http://{inner.n1.ip}/" json { a: 1, b: token }
+    await s.http(
         "POST",
         planc.text("http://", planc.node(inner, "n1")["ip"], "/"),
         json=planc.record({"a": 1, "b": token}),
     )
-    await s.exec(  # :98
+
+    # > exec "ls {inner.n1.name}" on inner.n1, inner.n2
+    await s.exec(
         planc.text("ls ", planc.node(inner, "n1")["name"]),
         on=planc.group(planc.node(inner, "n1"), planc.node(inner, "n2")),
     )
-    x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))  # :99
-    await s.python(  # :100
+
+    # > let x = exec "ls {zone_name}" on any 2 of inner
+    x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))
+
+    # > python "steps:do"(1, token, [role, "x"], { a: role })
+    await s.python(
         "steps:do",
         1,
         token,
         planc.items([role, "x"]),
         planc.record({"a": role}),
     )
-    y = await s.python("steps:do")  # :101
-    await s.expect(reply["status"] == status)  # :102
-    await s.expect(planc.both(x["exit"] == 0, y["ok"]))  # :103
-    await s.expect(reply["json"]["stock"] == billing["requests"])  # :104
+
+    # > let y = python "steps:do"()
+    y = await s.python("steps:do")
+
+    # > expect reply.status == status
+    await s.expect(reply["status"] == status)
+
+    # > expect x.exit == 0 and y.ok
+    await s.expect(planc.both(x["exit"] == 0, y["ok"]))
+
+    # > expect reply.json.stock == billing.requests
+    await s.expect(reply["json"]["stock"] == billing["requests"])
 
 
-@planc.scenario(  # :107
+# > scenario "statements" {
+@planc.scenario(
     PLAN,
     "statements",
     clusters=[store],
@@ -243,129 +300,223 @@ async def test_role_on_gets_with(
     user_code=[everything.bank, everything.custom],
 )
 async def test_statements(s: planc.Scenario) -> None:
-    async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:  # :108
-        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :109
-        run.at(  # :110
+
+    # > run registers, closed for 30s at 50/s {
+    async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:
+        # > at 5s crash leader(store) for 5s
+        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
+
+        # > at 6s {
+        run.at(
             6.0,
-            planc.partition(  # :111
+            # > partition n1, n2 | n3 | others for 2s
+            planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
                 planc.node(store, "n3"),
                 planc.others(),
                 seconds=2.0,
             ),
-            planc.partition_one_way(planc.leader(store), planc.others()),  # :112
-            planc.do_call(everything.kv, "write", "a", "b"),  # :113
-            planc.do_mark("in the middle"),  # :114
-            planc.do_expect(planc.count(planc.leaders(store)) <= 1),  # :115
-            planc.do_wait(1.0),  # :116
-            planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),  # :117
-            planc.for_each(  # :118
+            # > partition leader(store) -> others
+            planc.partition_one_way(planc.leader(store), planc.others()),
+            # > call kv.write("a", "b")
+            planc.do_call(everything.kv, "write", "a", "b"),
+            # > mark "in the middle"
+            planc.do_mark("in the middle"),
+            # > expect count(leaders(store)) <= 1
+            planc.do_expect(planc.count(planc.leaders(store)) <= 1),
+            # > wait 1s
+            planc.do_wait(1.0),
+            # > eventually within 2s n1.running
+            planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),
+            # > for target in [n1, n2] {
+            planc.for_each(
                 "target",
                 planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
                 lambda target: planc.sequence(
-                    planc.pause(target, seconds=1.0),  # :119
-                    planc.resume(target),  # :120
+                    # > pause target for 1s
+                    planc.pause(target, seconds=1.0),
+                    # > resume target
+                    planc.resume(target),
                 ),
             ),
-            planc.when(  # :122
+            # > when count(leaders(store)) > 1 {
+            planc.when(
                 planc.count(planc.leaders(store)) > 1,
                 [
-                    planc.crash(planc.node(store, "n1")),  # :123
+                    # > crash n1
+                    planc.crash(planc.node(store, "n1")),
                 ],
                 [
-                    planc.heal(planc.node(store, "n1")),  # :125
+                    # > heal n1
+                    planc.heal(planc.node(store, "n1")),
                 ],
             ),
         )
-        run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))  # :128
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :129
-        run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)  # :130
-        run.do(  # :131
-            planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)),
-        )
-        run.do(  # :132
+
+        # > at 7s rolling_chaos(store, 1s)
+        run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+        # > never n1.status.term < 0
+        run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)
+
+        # > repeat every 5s { restart each of store every 2s }
+        run.do(planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)))
+
+        # > together {
+        run.do(
             planc.together(
-                planc.crash(planc.node(store, "n1"), seconds=1.0),  # :133
-                planc.repeat(  # :134
-                    2,
-                    planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0),
-                ),
+                # > crash n1 for 1s
+                planc.crash(planc.node(store, "n1"), seconds=1.0),
+                # > repeat 2 times { skew n2 by -5s for 1s }
+                planc.repeat(2, planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0)),
             ),
         )
-    async with s.run(registers):  # :137
+
+    # > run registers
+    async with s.run(registers):
         pass
-    async with s.run(  # :138
+
+    # > run registers until leader(store).status.term > 1 within 30s at 50/s {
+    async with s.run(
         registers,
         until=planc.status_of(planc.leader(store))["term"] > 1,
         seconds=30.0,
         rate=50.0,
     ) as run:
-        run.at(1.0, planc.crash(planc.node(store, "n1")))  # :139
-    async with s.over(10.0) as run:  # :141
-        run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))  # :142
-    for _ in s.times(3):  # :144
-        await s.wait(1.0)  # :145
-    await s.do(  # :147
+        # > at 1s crash n1
+        run.at(1.0, planc.crash(planc.node(store, "n1")))
+
+    # > over 10s {
+    async with s.over(10.0) as run:
+        # > at 1s rolling_chaos(store, 2s)
+        run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))
+
+    # > repeat size times {
+    for _ in s.times(3):
+        # > wait 1s
+        await s.wait(1.0)
+
+    # > pick 2 of {
+    await s.do(
         planc.pick(
             2,
-            planc.weight(1, planc.crash(planc.node(store, "n1"))),  # :148
-            planc.weight(3, planc.crash(planc.node(store, "n2"))),  # :149
+            # > weight 1 crash n1
+            planc.weight(1, planc.crash(planc.node(store, "n1"))),
+            # > weight size crash n2
+            planc.weight(3, planc.crash(planc.node(store, "n2"))),
         ),
     )
-    for n in await s.each(planc.nodes_of(store)):  # :151
-        if await s.when(  # :152
+
+    # > for n in nodes(store) {
+    for n in await s.each(planc.nodes_of(store)):
+        # > when n.running and not (n.zone == "east") or false {
+        if await s.when(
             planc.either(
                 planc.both(n["running"], planc.negate(n["zone"] == "east")),
                 False,
             ),
         ):
-            await s.do(planc.pause(n, seconds=1.0))  # :153
+            # > pause n for 1s
+            await s.do(planc.pause(n, seconds=1.0))
         else:
-            await s.do(planc.resume(n))  # :155
-    for value in await s.each(planc.items([1, size, 3])):  # :158
-        await s.expect(planc.is_in(value, planc.items([1, half, "x"])))  # :159
-    async for trial in s.generated("value", 20, like={"name": "string"}):  # :161
+            # > resume n
+            await s.do(planc.resume(n))
+
+    # > for value in [1, size, 1 + 2] {
+    for value in await s.each(planc.items([1, size, 3])):
+        # > expect value in [1, half, "x"]
+        await s.expect(planc.is_in(value, planc.items([1, half, "x"])))
+
+    # > for value in 20 values like { name: "string" } {
+    async for trial in s.generated("value", 20, like={"name": "string"}):
         async with trial as value:
-            await s.expect(value["name"] != half)  # :162
-    async for trial in s.generated("value", 3, unlike="integer"):  # :164
+            # > expect value.name != half
+            await s.expect(value["name"] != half)
+
+    # > for value in size values unlike "integer" {
+    async for trial in s.generated("value", 3, unlike="integer"):
         async with trial as value:
-            await s.expect(value != size)  # :165
-    async for trial in s.generated("value", 20, python="steps:names"):  # :167
+            # > expect value != size
+            await s.expect(value != size)
+
+    # > for value in 20 values from python "steps:names" {
+    async for trial in s.generated("value", 20, python="steps:names"):
         async with trial as value:
-            await s.expect(value != size)  # :168
-    await s.wait_until(planc.leader(store)["running"], within=10.0)  # :170
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :171
-    s.mark(planc.text("before ", patience.limit))  # :172
-    await s.do(  # :173
+            # > expect value != size
+            await s.expect(value != size)
+
+    # > wait until leader(store).running within 10s
+    await s.wait_until(planc.leader(store)["running"], within=10.0)
+
+    # > wait until count(leaders(store)) == 1 within defaults.patience
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > mark "before {defaults.limit}"
+    s.mark(planc.text("before ", patience.limit))
+
+    # > together {
+    await s.do(
         planc.together(
-            planc.crash(planc.node(store, "n1")),  # :174
-            planc.skew(planc.node(store, "n2"), -5.0),  # :175
+            # > crash n1
+            planc.crash(planc.node(store, "n1")),
+            # > skew n2 by -5s
+            planc.skew(planc.node(store, "n2"), -5.0),
         ),
     )
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :177
-    await s.eventually(planc.node(store, "gateway")["running"], within=5.0)  # :178
-    await s.stays(  # :179
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > eventually within defaults.patience (store.gateway.running)
+    await s.eventually(planc.node(store, "gateway")["running"], within=5.0)
+
+    # > stays for 2s same(nodes(store).status.term)
+    await s.stays(
         planc.same(planc.status_of(planc.nodes_of(store))["term"]),
         seconds=2.0,
     )
-    s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)  # :180
-    s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))  # :181
-    await s.explore(vm, steps=200)  # :182
-    await s.play(everything.anomalies, everything.bank)  # :183
-    await s.play(  # :184
+
+    # > always n2.status.term >= 0
+    s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)
+
+    # > never log(n1) contains "panic"
+    s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))
+
+    # > explore vm for 200 steps
+    await s.explore(vm, steps=200)
+
+    # > play anomalies over bank
+    await s.play(everything.anomalies, everything.bank)
+
+    # > play anomalies over bank at "serializable" showing ["lost update"]
+    await s.play(
         everything.anomalies,
         everything.bank,
         at="serializable",
         showing=["lost update"],
     )
-    await s.do(planc.heal())  # :185
-    await s.do(planc.heal())  # :186
-    await s.do(planc.heal(planc.all_of(store)))  # :187
-    await s.do(planc.heal(planc.node(store, "n1")))  # :188
-    await s.do(planc.start(planc.node(store, "extra1")))  # :189
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > heal all
+    await s.do(planc.heal())
+
+    # > heal all of store
+    await s.do(planc.heal(planc.all_of(store)))
+
+    # > heal n1
+    await s.do(planc.heal(planc.node(store, "n1")))
+
+    # > start extra1
+    await s.do(planc.start(planc.node(store, "extra1")))
 
 
-@planc.scenario(  # :192
+# > scenario "faults" {
+@planc.scenario(
     PLAN,
     "faults",
     clusters=[store],
@@ -404,15 +555,29 @@ async def test_statements(s: planc.Scenario) -> None:
     ],
 )
 async def test_faults(s: planc.Scenario) -> None:
-    await s.do(planc.stop(planc.node(store, "n1")))  # :193
-    await s.do(planc.restart(planc.all_of(store)))  # :194
-    await s.do(  # :195
+
+    # > stop n1
+    await s.do(planc.stop(planc.node(store, "n1")))
+
+    # > restart all of store
+    await s.do(planc.restart(planc.all_of(store)))
+
+    # > start n1, n2
+    await s.do(
         planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
     )
-    await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))  # :196
-    await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :197
-    await s.do(planc.isolate(planc.zone("east", store)))  # :198
-    await s.do(  # :199
+
+    # > send HUP to n1
+    await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))
+
+    # > bridge through n3 for 1s
+    await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))
+
+    # > isolate zone east of store
+    await s.do(planc.isolate(planc.zone("east", store)))
+
+    # > slow links of any 2 of store by 80ms +/- 20ms for 3s
+    await s.do(
         planc.slow(
             planc.links_of(planc.any_of(2, store)),
             planc.quantity("80ms"),
@@ -420,13 +585,17 @@ async def test_faults(s: planc.Scenario) -> None:
             seconds=3.0,
         ),
     )
-    await s.do(  # :200
+
+    # > slow links n1 -> n2 by 5ms
+    await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n2")),
             planc.quantity("5ms"),
         ),
     )
-    await s.do(  # :201
+
+    # > drop 10% on links between n1 and n2, n3
+    await s.do(
         planc.drop(
             planc.links_between(
                 planc.node(store, "n1"),
@@ -435,58 +604,103 @@ async def test_faults(s: planc.Scenario) -> None:
             planc.quantity("10%"),
         ),
     )
-    await s.do(  # :202
+
+    # > duplicate 5% on links of n1
+    await s.do(
         planc.duplicate(planc.links_of(planc.node(store, "n1")), planc.quantity("5%")),
     )
-    await s.do(  # :203
+
+    # > reorder 20% on links of n1
+    await s.do(
         planc.reorder(planc.links_of(planc.node(store, "n1")), planc.quantity("20%")),
     )
-    await s.do(  # :204
+
+    # > corrupt 1% on links of n1
+    await s.do(
         planc.corrupt(planc.links_of(planc.node(store, "n1")), planc.quantity("1%")),
     )
-    await s.do(  # :205
+
+    # > limit links of n1 to 1Mbit/s
+    await s.do(
         planc.limit(planc.links_of(planc.node(store, "n1")), planc.quantity("1Mbit/s")),
     )
-    await s.do(  # :206
-        planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0),
-    )
-    await s.do(  # :207
+
+    # > flap links of n1 every 1s for 10s
+    await s.do(planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0))
+
+    # > refuse connections to n1 from n2 for 1s
+    await s.do(
         planc.refuse(planc.node(store, "n1"), planc.node(store, "n2"), seconds=1.0),
     )
-    await s.do(planc.refuse(planc.node(store, "n1")))  # :208
-    await s.do(planc.cut(planc.node(store, "n1")))  # :209
-    await s.do(planc.jump(planc.node(store, "n1"), planc.quantity("1h")))  # :210
-    await s.do(planc.drift(planc.node(store, "n1"), planc.quantity("2%")))  # :211
-    await s.do(planc.fill_disk(planc.node(store, "n1")))  # :212
-    await s.do(  # :213
+
+    # > refuse connections to n1
+    await s.do(planc.refuse(planc.node(store, "n1")))
+
+    # > cut connections of n1
+    await s.do(planc.cut(planc.node(store, "n1")))
+
+    # > jump n1 by 1h
+    await s.do(planc.jump(planc.node(store, "n1"), planc.quantity("1h")))
+
+    # > drift n1 by 2%
+    await s.do(planc.drift(planc.node(store, "n1"), planc.quantity("2%")))
+
+    # > fill disk of n1
+    await s.do(planc.fill_disk(planc.node(store, "n1")))
+
+    # > slow disk of n1 by 50ms +/- 5ms
+    await s.do(
         planc.slow_disk(
             planc.node(store, "n1"),
             planc.quantity("50ms"),
             jitter=planc.quantity("5ms"),
         ),
     )
-    await s.do(planc.fail_fsync(planc.node(store, "n1")))  # :214
-    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :215
-    await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))  # :216
-    await s.do(  # :217
+
+    # > fail fsync of n1
+    await s.do(planc.fail_fsync(planc.node(store, "n1")))
+
+    # > lose unsynced writes of n1
+    await s.do(planc.lose_unsynced(planc.node(store, "n1")))
+
+    # > flip bits in "wal/*" of n1
+    await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))
+
+    # > flip 3 bits in "wal/{size}" of n1
+    await s.do(
         planc.flip_bits(planc.text("wal/", size), planc.node(store, "n1"), count=3),
     )
-    await s.do(  # :218
-        planc.limit_memory(planc.node(store, "n1"), planc.quantity("64MiB")),
-    )
-    await s.do(  # :219
-        planc.throttle_cpu(planc.node(store, "n1"), planc.quantity("20%")),
-    )
-    await s.do(planc.exhaust_files(planc.node(store, "n1")))  # :220
-    await s.do(planc.fail_names(planc.node(store, "n1")))  # :221
-    await s.do(planc.lie(planc.node(store, "n1")))  # :222
-    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))  # :223
-    await s.do(planc.replay(planc.node(store, "n1")))  # :224
-    await s.do(planc.silence(planc.node(store, "n1")))  # :225
-    await s.do(planc.corrupt_messages(planc.node(store, "n1")))  # :226
+
+    # > limit memory of n1 to 64MiB
+    await s.do(planc.limit_memory(planc.node(store, "n1"), planc.quantity("64MiB")))
+
+    # > throttle cpu of n1 to 20%
+    await s.do(planc.throttle_cpu(planc.node(store, "n1"), planc.quantity("20%")))
+
+    # > exhaust files of n1
+    await s.do(planc.exhaust_files(planc.node(store, "n1")))
+
+    # > fail names of n1
+    await s.do(planc.fail_names(planc.node(store, "n1")))
+
+    # > make n1 lie
+    await s.do(planc.lie(planc.node(store, "n1")))
+
+    # > make n1 equivocate for 2s
+    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))
+
+    # > make n1 replay
+    await s.do(planc.replay(planc.node(store, "n1")))
+
+    # > silence n1
+    await s.do(planc.silence(planc.node(store, "n1")))
+
+    # > corrupt messages of n1
+    await s.do(planc.corrupt_messages(planc.node(store, "n1")))
 
 
-@planc.scenario(  # :229
+# > scenario "expectations" {
+@planc.scenario(
     PLAN,
     "expectations",
     clusters=[store],
@@ -495,29 +709,52 @@ async def test_faults(s: planc.Scenario) -> None:
     user_code=["checks:conserved_total", "checks:fine"],
 )
 async def test_expectations(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=5.0) as run:  # :230
-        run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))  # :231
-    s.mark("a")  # :233
-    reply = await s.http("GET", "http://example.org/")  # :234
-    s.mark("b")  # :235
-    list_ = s.let("list", planc.items([1, 2, reply]))  # :236
-    await s.expect(  # :237
-        planc.is_in(reply["status"], [1, 2]),
-        window=planc.after_heal(),
-    )
-    await s.expect(  # :238
-        planc.contains(reply["text"], "a"),
-        window=planc.during_faults(),
-    )
-    await s.expect(planc.matches(reply["text"], "^a{3}$"))  # :239
-    await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)  # :240
-    await s.expect(planc.len_(list_) > 3)  # :241
-    await s.expect(planc.items([1, reply["status"]]) == list_)  # :242
-    await s.expect(  # :243
+
+    # > run registers for 5s {
+    async with s.run(registers, seconds=5.0) as run:
+        # > at 1s crash n1 for 1s
+        run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))
+
+    # > mark "a"
+    s.mark("a")
+
+    # > let reply = http GET "http://example.org/"
+    reply = await s.http("GET", "http://example.org/")
+
+    # > mark "b"
+    s.mark("b")
+
+    # > let list = [1, 2, reply]
+    list_ = s.let("list", planc.items([1, 2, reply]))
+
+    # > expect reply.status in [1, 2] after heal
+    await s.expect(planc.is_in(reply["status"], [1, 2]), window=planc.after_heal())
+
+    # > expect reply.text contains "a" during faults
+    await s.expect(planc.contains(reply["text"], "a"), window=planc.during_faults())
+
+    # > expect reply.text matches "^a{{3}}$"
+    await s.expect(planc.matches(reply["text"], "^a{3}$"))
+
+    # > expect (if reply.json.a then 1 else 2) == -1
+    await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)
+
+    # > expect 3 < len(list)
+    await s.expect(planc.len_(list_) > 3)
+
+    # > expect [1, reply.status] == list
+    await s.expect(planc.items([1, reply["status"]]) == list_)
+
+    # > expect reply.json.total - reply.json.used * 2 >= (reply.json.a + 1) / 2
+    await s.expect(
         reply["json"]["total"] - reply["json"]["used"] * 2 >= (reply["json"]["a"] + 1) / 2,
     )  # fmt: skip
-    await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))  # :244
-    await s.expect(  # :245
+
+    # > expect -reply.json.x == -(reply.json.y + 1)
+    await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))
+
+    # > expect metric(n1, "heap") < 10 and open_files(n1) < 5 and memory(n1) ...
+    await s.expect(
         planc.both(
             planc.both(
                 planc.metric(planc.node(store, "n1"), "heap") < 10,
@@ -526,38 +763,60 @@ async def test_expectations(s: planc.Scenario) -> None:
             planc.memory(planc.node(store, "n1")) < planc.quantity("64MiB"),
         ),
     )
-    await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)  # :246
-    await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])  # :247
-    await s.expect(  # :248
+
+    # > expect file(n1, "data/x") != none
+    await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)
+
+    # > expect files(n1, "wal/*") == []
+    await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])
+
+    # > expect role(n1) == "leader" or role(n2) == "leader"
+    await s.expect(
         planc.either(
             planc.role(planc.node(store, "n1")) == "leader",
             planc.role(planc.node(store, "n2")) == "leader",
         ),
     )
-    await s.expect(  # :249
+
+    # > expect endpoint(n1, client) != url(n2, peer)
+    await s.expect(
         planc.endpoint(
             planc.node(store, "n1"),
             "client",
         )
         != planc.url(planc.node(store, "n2"), "peer"),
     )
-    await s.expect(  # :250
+
+    # > expect distinct(sorted(nodes(store).name)) == nodes(store).name
+    await s.expect(
         planc.distinct(
             planc.sorted_(planc.nodes_of(store)["name"]),
         )
         == planc.nodes_of(store)["name"],
     )
-    await s.expect(planc.history().is_("linearizable"))  # :251
-    await s.expect(  # :252
-        planc.history(registers).is_not("linearizable", model="register"),
-    )
-    await s.expect(planc.history().is_("read-your-writes"))  # :253
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :254
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :255
-    await s.expect(  # :256
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect history of registers is not linearizable as register
+    await s.expect(planc.history(registers).is_not("linearizable", model="register"))
+
+    # > expect history is read-your-writes
+    await s.expect(planc.history().is_("read-your-writes"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect some acknowledged write is lost
+    await s.expect(planc.some_acknowledged_write_is_lost())
+
+    # > expect p99 latency outside faults < 100ms
+    await s.expect(
         planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
     )
-    await s.expect(  # :257
+
+    # > expect p99.9 latency of write on registers between "a" and "b" <= 1s
+    await s.expect(
         planc.latency(
             "p99.9",
             of="write",
@@ -566,26 +825,46 @@ async def test_expectations(s: planc.Scenario) -> None:
         )
         <= 1.0,
     )
-    await s.expect(planc.latency("mean") < planc.quantity("5ms"))  # :258
-    await s.expect(planc.latency("max") < planc.quantity("5ms"))  # :259
-    await s.expect(  # :260
+
+    # > expect mean latency < 5ms
+    await s.expect(planc.latency("mean") < planc.quantity("5ms"))
+
+    # > expect max latency < 5ms
+    await s.expect(planc.latency("max") < planc.quantity("5ms"))
+
+    # > expect max(reply.latency, 3ms) < 5ms
+    await s.expect(
         planc.max_(reply["latency"], planc.quantity("3ms")) < planc.quantity("5ms"),
     )
-    await s.expect(planc.throughput() >= 90.0)  # :261
-    await s.expect(  # :262
+
+    # > expect throughput >= 90/s
+    await s.expect(planc.throughput() >= 90.0)
+
+    # > expect goodput before faults within 5% of 100/s
+    await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
             100.0,
             planc.quantity("5%"),
         ),
     )
-    await s.expect(planc.error_rate() < planc.quantity("1%"))  # :263
-    await s.expect(planc.availability() >= planc.quantity("95%"))  # :264
-    await s.expect(  # :265
+
+    # > expect error rate < 1%
+    await s.expect(planc.error_rate() < planc.quantity("1%"))
+
+    # > expect availability >= 95%
+    await s.expect(planc.availability() >= planc.quantity("95%"))
+
+    # > expect availability over time of write on registers >= 95%
+    await s.expect(
         planc.availability_over_time(of="write", on=registers) >= planc.quantity("95%"),
     )
-    await s.expect(planc.no_log_line_matches("panic|DATA RACE"))  # :266
-    await s.expect(  # :267
+
+    # > expect no log line matches "panic|DATA RACE"
+    await s.expect(planc.no_log_line_matches("panic|DATA RACE"))
+
+    # > expect no log line of n1, n2 matches "lost \\w+" ignoring case outsid...
+    await s.expect(
         planc.no_log_line_matches(
             "lost \\w+",
             of=planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
@@ -594,15 +873,21 @@ async def test_expectations(s: planc.Scenario) -> None:
             excepting=[planc.between_marks("a", "b"), planc.after_heal()],
         ),
     )
-    await s.expect(planc.reached("two leaders"))  # :268
-    await s.expect(  # :269
+
+    # > expect reached "two leaders"
+    await s.expect(planc.reached("two leaders"))
+
+    # > expect reached "log truncated" of n1, n2 during faults
+    await s.expect(
         planc.reached(
             "log truncated",
             of=planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
             window=planc.during_faults(),
         ),
     )
-    await s.expect(  # :270
+
+    # > expect every acknowledged kv.write appears exactly once in call kv.re...
+    await s.expect(
         planc.appears(
             planc.operations_of(everything.kv, "write", acknowledged=True),
             "exactly once",
@@ -611,7 +896,9 @@ async def test_expectations(s: planc.Scenario) -> None:
             within=5.0,
         ),
     )
-    await s.expect(  # :271
+
+    # > expect every acknowledged kv.write of registers by { id: v } appears ...
+    await s.expect(
         planc.appears(
             planc.operations_of(
                 everything.kv,
@@ -626,7 +913,9 @@ async def test_expectations(s: planc.Scenario) -> None:
             nothing_else=True,
         ),
     )
-    await s.expect(  # :272
+
+    # > expect every acknowledged kv.write per k appears at most once in http...
+    await s.expect(
         planc.appears(
             planc.operations_of(everything.kv, "write", acknowledged=True),
             "at most once",
@@ -638,7 +927,9 @@ async def test_expectations(s: planc.Scenario) -> None:
             within=5.0,
         ),
     )
-    await s.expect(  # :273
+
+    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    await s.expect(
         planc.agrees(
             planc.do_call(
                 everything.kv,
@@ -656,7 +947,9 @@ async def test_expectations(s: planc.Scenario) -> None:
             within=5.0,
         ),
     )
-    await s.expect(  # :274
+
+    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    await s.expect(
         planc.agrees(
             planc.do_call(
                 everything.kv,
@@ -674,7 +967,9 @@ async def test_expectations(s: planc.Scenario) -> None:
             within=5.0,
         ),
     )
-    await s.expect(  # :275
+
+    # > expect call kv.read(key) on n1 agrees with call kv.read(key) on n2 fo...
+    await s.expect(
         planc.agrees(
             planc.do_call(
                 everything.kv,
@@ -693,22 +988,36 @@ async def test_expectations(s: planc.Scenario) -> None:
             within=5.0,
         ),
     )
-    await s.expect(planc.downtime() < 1.0)  # :276
-    await s.expect(planc.recovery() < 3.0)  # :277
-    await s.expect(planc.send_lag() < planc.quantity("1ms"))  # :278
-    await s.expect(  # :279
+
+    # > expect downtime < 1s
+    await s.expect(planc.downtime() < 1.0)
+
+    # > expect recovery after each fault < 3s
+    await s.expect(planc.recovery() < 3.0)
+
+    # > expect send lag < 1ms
+    await s.expect(planc.send_lag() < planc.quantity("1ms"))
+
+    # > expect share of requests per node within 10% of 20%
+    await s.expect(
         planc.near(
             planc.share_of_requests(),
             planc.quantity("20%"),
             planc.quantity("10%"),
         ),
     )
-    await s.expect(  # :280
-        planc.memory_growth(planc.leader(store)) < planc.quantity("10MiB"),
-    )
-    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :281
-    await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :282
-    await s.expect(  # :283
+
+    # > expect memory growth of leader(store) < 10MiB
+    await s.expect(planc.memory_growth(planc.leader(store)) < planc.quantity("10MiB"))
+
+    # > expect open files of n1 < 100
+    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)
+
+    # > expect open files growth of each of store < 10
+    await s.expect(planc.open_files_growth(planc.each(store)) < 10)
+
+    # > expect increase of metric "elections_total" of store during faults <= 3
+    await s.expect(
         planc.of_metric(
             "increase",
             "elections_total",
@@ -717,7 +1026,9 @@ async def test_expectations(s: planc.Scenario) -> None:
         )
         <= 3,
     )
-    await s.expect(  # :284
+
+    # > expect rate of metric "requests_total" with { code: "500", "any key":...
+    await s.expect(
         planc.of_metric(
             "rate",
             "requests_total",
@@ -726,17 +1037,21 @@ async def test_expectations(s: planc.Scenario) -> None:
         )
         < 1.0,
     )
-    await s.expect(  # :285
+
+    # > expect max of metric "process_open_fds" of each of store within 5% of...
+    await s.expect(
         planc.near(
             planc.of_metric("max", "process_open_fds", planc.each(store)),
             100,
             planc.quantity("5%"),
         ),
     )
-    await s.expect(  # :286
-        planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"),
-    )
-    await s.expect(  # :287
+
+    # > expect min of metric "heap_bytes" of store > 1MiB
+    await s.expect(planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"))
+
+    # > expect mean of metric "{reply.json.name}_seconds" of n1, n2 not slowe...
+    await s.expect(
         planc.not_slower_than_baseline(
             planc.of_metric(
                 "mean",
@@ -746,28 +1061,53 @@ async def test_expectations(s: planc.Scenario) -> None:
             by=planc.quantity("10%"),
         ),
     )
-    increase = s.let("increase", 3)  # :288
-    rate = s.let("rate", 4)  # :289
-    min_ = s.let("min", 5)  # :290
-    max_ = s.let("max", 6)  # :291
-    await s.expect(increase + rate + min_ < max_)  # :292
-    await s.expect(  # :293
+
+    # > let increase = 3
+    increase = s.let("increase", 3)
+
+    # > let rate = 4
+    rate = s.let("rate", 4)
+
+    # > let min = 5
+    min_ = s.let("min", 5)
+
+    # > let max = 6
+    max_ = s.let("max", 6)
+
+    # > expect increase + rate + min < max
+    await s.expect(increase + rate + min_ < max_)
+
+    # > expect p50 latency not slower than baseline by 10%
+    await s.expect(
         planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("10%")),
     )
-    await s.expect(planc.every_illegal_transition_is_refused())  # :294
-    await s.expect(  # :295
+
+    # > expect every illegal transition is refused
+    await s.expect(planc.every_illegal_transition_is_refused())
+
+    # > expect reply.json matches schema { type: "object", properties: { a: {...
+    await s.expect(
         planc.matches_schema(
             reply["json"],
             {"type": "object", "properties": {"a": {"type": "string"}}},
         ),
     )
-    await s.expect(planc.python("checks:conserved_total", planc.history()))  # :296
-    await s.expect(planc.python("checks:fine"))  # :297
-    await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :298
-    await s.expect(billing["url"] != None)  # :299
+
+    # > expect python "checks:conserved_total"(history)
+    await s.expect(planc.python("checks:conserved_total", planc.history()))
+
+    # > expect python "checks:fine"
+    await s.expect(planc.python("checks:fine"))
+
+    # > expect any(nodes(store).running)
+    await s.expect(planc.any_(planc.nodes_of(store)["running"]))
+
+    # > expect billing.url != none
+    await s.expect(billing["url"] != None)
 
 
-@planc.scenario(  # :308
+# > scenario "every kind of service and client" {
+@planc.scenario(
     PLAN,
     "every kind of service and client",
     clusters=[extras],
@@ -775,52 +1115,69 @@ async def test_expectations(s: planc.Scenario) -> None:
     user_code=[everything.custom, "steps:do"],
 )
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
-    value = await s.call(  # :309
-        everything.cache,
-        "read",
-        "k",
-        on=planc.node(extras, "p"),
-    )
-    await s.call(  # :310
+
+    # > let value = call cache.read("k") on extras.p
+    value = await s.call(everything.cache, "read", "k", on=planc.node(extras, "p"))
+
+    # > call lines.ping("{value}") on extras.p
+    await s.call(
         everything.lines,
         "ping",
         planc.text(value),
         on=planc.node(extras, "p"),
     )
-    await s.call(  # :311
-        everything.custom,
-        "write",
-        "k",
-        value,
-        on=planc.node(extras, "p"),
-    )
-    await s.expect(  # :312
-        planc.either(value == None, planc.node(extras, "p")["running"]),
-    )
-    async with s.over(5.0) as run:  # :313
-        run.at(  # :314
+
+    # > call custom.write("k", value) on extras.p
+    await s.call(everything.custom, "write", "k", value, on=planc.node(extras, "p"))
+
+    # > expect value == none or extras.p.running
+    await s.expect(planc.either(value == None, planc.node(extras, "p")["running"]))
+
+    # > over 5s {
+    async with s.over(5.0) as run:
+        # > at 1s {
+        run.at(
             1.0,
-            planc.do_exec("true", on=planc.node(extras, "e")),  # :315
-            planc.do_python("steps:do", 1),  # :316
-            planc.do_http(  # :317
+            # > exec "true" on extras.e
+            planc.do_exec("true", on=planc.node(extras, "e")),
+            # > python "steps:do"(1)
+            planc.do_python("steps:do", 1),
+            # > http GET "{url(extras.p, client)}/"
+            planc.do_http(
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
             ),
-            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :318
-            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :319
-            planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :320
-            planc.slow(  # :321
+            # > stays for 1s extras.p.running
+            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),
+            # > wait until extras.p.running within 1s
+            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),
+            # > flip 2 bits in "data" of extras.p
+            planc.flip_bits("data", planc.node(extras, "p"), count=2),
+            # > slow links of p by value.delay for 1s
+            planc.slow(
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
                 seconds=1.0,
             ),
         )
-    await s.wait(planc.between(planc.quantity("500ms"), 1.5))  # :324
-    await s.wait(planc.between(1.0, 2.0))  # :325
-    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :326
-    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :327
-    await s.expect(planc.contains(planc.url(extras), "http"))  # :328
-    await s.expect(  # :329
+
+    # > wait 1s +/- 500ms
+    await s.wait(planc.between(planc.quantity("500ms"), 1.5))
+
+    # > wait 1s..2s
+    await s.wait(planc.between(1.0, 2.0))
+
+    # > expect (value.a in [1, 2]) == (value.b or none)
+    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))
+
+    # > expect max(1, 2) == max(value.c, 3)
+    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))
+
+    # > expect extras.url contains "http"
+    await s.expect(planc.contains(planc.url(extras), "http"))
+
+    # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).statu...
+    await s.expect(
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
             planc.status_of(planc.last(planc.nodes_of(extras)))["ok"],
@@ -828,21 +1185,26 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     )
 
 
-@planc.scenario(  # :332
+# > scenario "how calls end" {
+@planc.scenario(
     PLAN,
     "how calls end",
     clusters=[extras],
     user_code=["steps:is_done"],
 )
 async def test_how_calls_end(s: planc.Scenario) -> None:
-    await s.eventually(  # :333
+
+    # > eventually within 5s call cache.read("k") on extras.p has value == 1 ...
+    await s.eventually(
         planc.answers(
             planc.do_call(everything.cache, "read", "k", on=planc.node(extras, "p")),
             planc.both(planc.var("value") == 1, planc.var("error") == None),
         ),
         within=5.0,
     )
-    await s.wait_until(  # :334
+
+    # > wait until http GET "{url(extras.p, client)}/" timeout 1s within 5s
+    await s.wait_until(
         planc.succeeds(
             planc.do_http(
                 "GET",
@@ -852,9 +1214,15 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
         ),
         within=5.0,
     )
-    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :335
-    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :336
-    await s.expect(  # :337
+
+    # > eventually within 5s python "steps:is_done"(extras, 1)
+    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)
+
+    # > expect call cache.read("k") fails
+    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))
+
+    # > expect http GET "{url(extras.p, client)}/" has status == 404
+    await s.expect(
         planc.answers(
             planc.do_http(
                 "GET",
@@ -863,11 +1231,14 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             planc.var("status") == 404,
         ),
     )
-    await s.expect(  # :338
-        planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))),
-    )
-    async with s.over(5.0) as run:  # :339
-        run.at(  # :340
+
+    # > expect exec "test -e x" on extras.e fails
+    await s.expect(planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))))
+
+    # > over 5s {
+    async with s.over(5.0) as run:
+        # > at 1s expect call cache.read("k") on extras.p times out
+        run.at(
             1.0,
             planc.do_expect(
                 planc.times_out(
@@ -882,7 +1253,8 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
         )
 
 
-@planc.scenario(  # :355
+# > scenario "an outside service is slow" {
+@planc.scenario(
     PLAN,
     "an outside service is slow",
     clusters=[store],
@@ -890,8 +1262,11 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     needs=["isolate", "slow"],
 )
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
-    async with s.over(5.0) as run:  # :356
-        run.at(  # :357
+
+    # > over 5s {
+    async with s.over(5.0) as run:
+        # > at 1s slow links between store and outside by 200ms for 2s
+        run.at(
             1.0,
             planc.slow(
                 planc.links_between(store, outside),
@@ -899,14 +1274,25 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
                 seconds=2.0,
             ),
         )
-        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :358
+
+        # > at 2s isolate outside for good
+        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))
 
 
-@planc.scenario(PLAN, "reads are fresh", clusters=[store])  # :362
+# > scenario "reads are fresh" {
+@planc.scenario(
+    PLAN,
+    "reads are fresh",
+    clusters=[store],
+)
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=5.0):  # :363
+
+    # > run registers for 5s
+    async with s.run(registers, seconds=5.0):
         pass
-    await s.expect(  # :364
+
+    # > expect max staleness of read on registers outside faults < 1s
+    await s.expect(
         planc.staleness(
             "max",
             of="read",
@@ -915,9 +1301,15 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
         )
         < 1.0,
     )
-    await s.expect(planc.staleness("p99") < planc.quantity("500ms"))  # :365
-    await s.expect(planc.staleness("mean") < planc.quantity("100ms"))  # :366
-    await s.expect(  # :367
+
+    # > expect p99 staleness < 500ms
+    await s.expect(planc.staleness("p99") < planc.quantity("500ms"))
+
+    # > expect mean staleness < 100ms
+    await s.expect(planc.staleness("mean") < planc.quantity("100ms"))
+
+    # > expect throughput in bytes of read on registers outside faults >= 1MB/s
+    await s.expect(
         planc.throughput_in_bytes(
             of="read",
             on=registers,

@@ -4,20 +4,25 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "Names that mean something to Python"
+PLAN = planc.plan(
     "Names that mean something to Python",
     source="plans/names.plan",
     severity="medium",
-    version=3,
+    version=4,
 )
 
-PLAN_ = planc.let("PLAN", 3)  # :3
+# > let PLAN = 3
+PLAN_ = planc.let("PLAN", 3)
 
-planc_ = planc.let("planc", "text")  # :4
+# > let planc = "text"
+planc_ = planc.let("planc", "text")
 
-print_ = planc.let("print", [1, 2])  # :5
+# > let print = [1, 2]
+print_ = planc.let("print", [1, 2])
 
-class_ = planc.service(  # :7
+# > service class_ {
+class_ = planc.service(
     "class_",
     folder="plans",
     python="store:main",
@@ -26,13 +31,15 @@ class_ = planc.service(  # :7
     roles={"leader": planc.var("status")["leader"]},
 )
 
-s_ = planc.cluster(  # :14
+# > cluster s {
+s_ = planc.cluster(
     "s",
     planc.nodes(2, class_),
     planc.nodes(1, class_, name="run"),
 )
 
-lambda_ = planc.client(  # :19
+# > client lambda over http on port http {
+lambda_ = planc.client(
     "lambda",
     over="http",
     port="http",
@@ -49,27 +56,37 @@ lambda_ = planc.client(  # :19
 )
 
 
-def plan_test_chaos(s_: planc.Expr, None_: planc.Expr) -> planc.Action:  # :23
-    return planc.fault(  # :23
+# > fault test_chaos(s, None_) {
+def plan_test_chaos(s_: planc.Expr, None_: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "test_chaos",
-        planc.crash(planc.any_of(None_, s_), seconds=1.0),  # :24
+        # > crash any None_ of s for 1s
+        planc.crash(planc.any_of(None_, s_), seconds=1.0),
     )
 
 
-def run_all(class_: planc.Expr) -> planc.Action:  # :68
-    return planc.fault(  # :68
+# > fault run_all(class_) {
+def run_all(class_: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
         "run_all",
-        planc.for_each(  # :69
+        # > for n in [1, 2] {
+        planc.for_each(
             "n",
             [1, 2],
             lambda n: planc.sequence(
-                planc.together(  # :70
-                    planc.crash(planc.any_of(n, class_), seconds=1.0),  # :71
-                    planc.for_each(  # :72
+                # > together {
+                planc.together(
+                    # > crash any n of class_ for 1s
+                    planc.crash(planc.any_of(n, class_), seconds=1.0),
+                    # > for n in [3] {
+                    planc.for_each(
                         "n",
                         [3],
                         lambda n_2: planc.sequence(
-                            planc.pause(planc.any_of(n_2, class_), seconds=1.0),  # :73
+                            # > pause any n of class_ for 1s
+                            planc.pause(planc.any_of(n_2, class_), seconds=1.0),
                         ),
                     ),
                 ),
@@ -78,31 +95,64 @@ def run_all(class_: planc.Expr) -> planc.Action:  # :68
     )
 
 
-@planc.scenario(PLAN, "import os; print('x')", clusters=[s_], needs=["crash"])  # :27
+# > scenario "import os; print('x')" {
+@planc.scenario(
+    PLAN,
+    "import os; print('x')",
+    clusters=[s_],
+    needs=["crash"],
+)
 async def test_import_os_print_x(s: planc.Scenario) -> None:
-    global_ = await s.call(lambda_, "read", PLAN_, planc_)  # :28
-    eval_ = s.let("eval", global_)  # :29
-    await s.do(plan_test_chaos(s_, planc.let("None_", 1)))  # :30
-    for print_ in await s.each([1, 2]):  # :31
-        await s.expect(planc.is_in(print_, planc.items([eval_, PLAN_])))  # :32
-    await s.do(planc.crash(planc.node(s_, "run")))  # :34
+
+    # > let global_ = call lambda.read(PLAN, planc)
+    global_ = await s.call(lambda_, "read", PLAN_, planc_)
+
+    # > let eval = global_
+    eval_ = s.let("eval", global_)
+
+    # > test_chaos(s, 1)
+    await s.do(plan_test_chaos(s_, planc.let("None_", 1)))
+
+    # > for print in [1, 2] {
+    for print_ in await s.each([1, 2]):
+        # > expect print in [eval, PLAN]
+        await s.expect(planc.is_in(print_, planc.items([eval_, PLAN_])))
+
+    # > crash run
+    await s.do(planc.crash(planc.node(s_, "run")))
 
 
-@planc.scenario(  # :37
+# > scenario "{class} in {def}" for class in [1, 2] {
+@planc.scenario(
     PLAN,
     planc.text(planc.var("class_"), " in ", planc.var("def_")),
     clusters=[s_],
     needs=["crash"],
 )
-@planc.for_values("class_", [1, 2])  # :37
-@planc.cases(["def_"], [["one"], ["two"]])  # :37
+# ^
+@planc.for_values("class_", [1, 2])
+# ^
+@planc.cases(
+    ["def_"],
+    [
+        ["one"],
+        ["two"],
+    ],
+)
 async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> None:
-    s2 = s.let("s2", planc.text(class_, " ", def_))  # :42
-    await s.expect(planc.contains(s2, def_))  # :43
-    await s.do(planc.crash(planc.leader(s_)))  # :44
+
+    # > let s2 = "{class} {def}"
+    s2 = s.let("s2", planc.text(class_, " ", def_))
+
+    # > expect s2 contains def
+    await s.expect(planc.contains(s2, def_))
+
+    # > crash leader(s)
+    await s.do(planc.crash(planc.leader(s_)))
 
 
-@planc.scenario(  # :48
+# > scenario "an inner name hides an outer one, for as long as its block ...
+@planc.scenario(
     PLAN,
     "an inner name hides an outer one, for as long as its block lasts",
     clusters=[s_],
@@ -111,17 +161,39 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
 async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
     s: planc.Scenario,
 ) -> None:
-    x = s.let("x", 1)  # :49
-    for x_2 in await s.each([2, 3]):  # :50
-        y = s.let("y", x_2)  # :51
-        for x_3 in await s.each(["a"]):  # :52
-            await s.expect(x_3 == "a")  # :53
-        await s.expect(y == x_2)  # :55
-    if await s.when(x == 1):  # :57
-        x_2 = s.let("x", 4)  # :58
-        await s.expect(x_2 == 4)  # :59
+
+    # > let x = 1
+    x = s.let("x", 1)
+
+    # > for x in [2, 3] {
+    for x_2 in await s.each([2, 3]):
+        # > let y = x
+        y = s.let("y", x_2)
+
+        # > for x in ["a"] {
+        for x_3 in await s.each(["a"]):
+            # > expect x == "a"
+            await s.expect(x_3 == "a")
+
+        # > expect y == x
+        await s.expect(y == x_2)
+
+    # > when x == 1 {
+    if await s.when(x == 1):
+        # > let x = 4
+        x_2 = s.let("x", 4)
+
+        # > expect x == 4
+        await s.expect(x_2 == 4)
     else:
-        x_2 = s.let("x", 5)  # :61
-        await s.expect(x_2 == 5)  # :62
-    await s.expect(x == 1)  # :64
-    await s.do(run_all(s_))  # :65
+        # > let x = 5
+        x_2 = s.let("x", 5)
+
+        # > expect x == 5
+        await s.expect(x_2 == 5)
+
+    # > expect x == 1
+    await s.expect(x == 1)
+
+    # > run_all(s)
+    await s.do(run_all(s_))

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-etcd = planc.service(  # :5
+# > service etcd {
+etcd = planc.service(
     "etcd",
     folder="plans/systems",
     command=planc.text(
@@ -34,7 +35,10 @@ etcd = planc.service(  # :5
             "\nbraces: {}\n",
         ),
     },
-    ports={"client": 2379, "peer": 2380},
+    ports={
+        "client": 2379,
+        "peer": 2380,
+    },
     params={"level": 3},
     needs=[
         planc.binary(
@@ -86,7 +90,8 @@ etcd = planc.service(  # :5
     },
 )
 
-in_python = planc.service(  # :39
+# > service in_python {
+in_python = planc.service(
     "in_python",
     folder="plans/systems",
     python="raft_kv.node:main",
@@ -96,7 +101,8 @@ in_python = planc.service(  # :39
     stop=planc.stop("SIGINT"),
 )
 
-by_log = planc.service(  # :47
+# > service by_log {
+by_log = planc.service(
     "by_log",
     folder="plans/systems",
     command="gw",
@@ -107,7 +113,8 @@ by_log = planc.service(  # :47
     ),
 )
 
-by_exec = planc.service(  # :53
+# > service by_exec {
+by_exec = planc.service(
     "by_exec",
     folder="plans/systems",
     command="x",
@@ -115,14 +122,16 @@ by_exec = planc.service(  # :53
     mortal=True,
 )
 
-by_python = planc.service(  # :59
+# > service by_python {
+by_python = planc.service(
     "by_python",
     folder="plans/systems",
     command="x",
     ready=planc.ready(planc.python("a:b"), within=1.0),
 )
 
-kv = planc.client(  # :64
+# > client kv over http on port client {
+kv = planc.client(
     "kv",
     over="http",
     port="client",
@@ -187,7 +196,8 @@ kv = planc.client(  # :64
     },
 )
 
-cache = planc.client(  # :77
+# > client cache over redis on port client {
+cache = planc.client(
     "cache",
     over="redis",
     port="client",
@@ -206,7 +216,8 @@ cache = planc.client(  # :77
     ],
 )
 
-lines = planc.client(  # :82
+# > client lines over tcp on port client {
+lines = planc.client(
     "lines",
     over="tcp",
     port="client",
@@ -220,7 +231,8 @@ lines = planc.client(  # :82
     ],
 )
 
-tool = planc.client(  # :86
+# > client tool over exec {
+tool = planc.client(
     "tool",
     over="exec",
     folder="plans/systems",
@@ -239,7 +251,8 @@ tool = planc.client(  # :86
     ],
 )
 
-custom = planc.client(  # :91
+# > client custom over python "clients:Custom" on port client {
+custom = planc.client(
     "custom",
     over="python",
     folder="plans/systems",
@@ -248,7 +261,8 @@ custom = planc.client(  # :91
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
 )
 
-bank = planc.client(  # :96
+# > client bank over sql "sqlite3" on port client {
+bank = planc.client(
     "bank",
     over="sql",
     python="sqlite3:connect",
@@ -285,7 +299,8 @@ bank = planc.client(  # :96
     isolation="serializable",
 )
 
-anomalies = planc.schedule(  # :104
+# > schedule anomalies {
+anomalies = planc.schedule(
     "anomalies",
     planc.interleaving(
         "lost update",
@@ -300,7 +315,8 @@ anomalies = planc.schedule(  # :104
     ),
 )
 
-session = planc.client(  # :117
+# > client session over http on port client {
+session = planc.client(
     "session",
     over="http",
     port="client",
@@ -320,7 +336,8 @@ session = planc.client(  # :117
     ],
 )
 
-known = planc.client(  # :121
+# > client known over http on port client {
+known = planc.client(
     "known",
     over="http",
     port="client",
@@ -336,7 +353,8 @@ known = planc.client(  # :121
     tls=planc.tls(name="alice", version="1.2", shows="mutual"),
 )
 
-in_a_header = planc.client(  # :127
+# > client in_a_header over http on port client {
+in_a_header = planc.client(
     "in_a_header",
     over="http",
     port="client",
@@ -351,7 +369,8 @@ in_a_header = planc.client(  # :127
     token=planc.token(session, "enter", "alice", "secret"),
 )
 
-with_files = planc.service(  # :133
+# > service with_files {
+with_files = planc.service(
     "with_files",
     folder="plans/systems",
     command="cat a.conf",
@@ -360,5 +379,8 @@ with_files = planc.service(  # :133
         "b.conf": "plans/systems/everything.plan",
         "c.conf": "plans/systems/everything.plan",
     },
-    modes={"a.conf": "644", "b.conf": "600"},
+    modes={
+        "a.conf": "644",
+        "b.conf": "600",
+    },
 )

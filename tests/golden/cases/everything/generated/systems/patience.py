@@ -4,8 +4,11 @@
 
 import planc_runtime.api as planc
 
-patience = planc.let("patience", 5.0)  # :3
+# > let patience = 5s
+patience = planc.let("patience", 5.0)
 
-limit = planc.let("limit", planc.quantity("1.06231MiB"))  # :4
+# > let limit = 64KiB + 1MiB - 100B * 2
+limit = planc.let("limit", planc.quantity("1.06231MiB"))
 
-unused = planc.let("unused", 1)  # :5
+# > let unused = 1
+unused = planc.let("unused", 1)

@@ -4,31 +4,42 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "The key-value store survives the loss of its leader" {
+PLAN = planc.plan(
     "The key-value store survives the loss of its leader",
     source="plans/consensus/first.plan",
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=3,
+    version=4,
 )
 
 raft = planc.library("systems/raft.py")
 
-store = planc.cluster("store", planc.nodes(5, raft.raft_kv))  # :9
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(5, raft.raft_kv),
+)
 
-registers = planc.workload(  # :13
+# > workload registers on store {
+registers = planc.workload(
     "registers",
     on=store,
     client=raft.kv,
     clients=8,
     rate=100.0,
-    mix={"read": 0.6, "write": 0.3, "cas": 0.1},
+    mix={
+        "read": 0.6,
+        "write": 0.3,
+        "cas": 0.1,
+    },
     keys=planc.keys(20, "uniform"),
 )
 
 
-@planc.scenario(  # :21
+# > scenario "an acknowledged write is never lost" {
+@planc.scenario(
     PLAN,
     "an acknowledged write is never lost",
     clusters=[store],
@@ -37,13 +48,17 @@ registers = planc.workload(  # :13
     needs=["crash", "partition", "slow"],
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=30.0) as run:  # :25
-        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :26
-        run.at(  # :27
-            15.0,
-            planc.partition(planc.leader(store), planc.others(), seconds=5.0),
-        )
-        run.at(  # :28
+
+    # > run registers for 30s {
+    async with s.run(registers, seconds=30.0) as run:
+        # > at 5s crash leader(store) for 5s
+        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
+
+        # > at 15s partition leader(store) | others for 5s
+        run.at(15.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
+
+        # > at 22s slow links of any 2 of store by 80ms +/- 20ms for 3s
+        run.at(
             22.0,
             planc.slow(
                 planc.links_of(planc.any_of(2, store)),
@@ -52,12 +67,26 @@ async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
                 seconds=3.0,
             ),
         )
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :29
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :32
-    await s.expect(planc.history().is_("linearizable"))  # :33
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :34
-    await s.expect(planc.availability() >= planc.quantity("95%"))  # :35
-    await s.expect(planc.recovery() < 3.0)  # :36
-    await s.expect(  # :37
+
+        # > always count(leaders(store) by term) <= 1
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)
+
+    # > eventually within 5s count(leaders(store)) == 1
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
+
+    # > expect no acknowledged write is lost
+    await s.expect(planc.no_acknowledged_write_is_lost())
+
+    # > expect availability >= 95%
+    await s.expect(planc.availability() >= planc.quantity("95%"))
+
+    # > expect recovery after each fault < 3s
+    await s.expect(planc.recovery() < 3.0)
+
+    # > expect p99 latency outside faults < 100ms
+    await s.expect(
         planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
     )

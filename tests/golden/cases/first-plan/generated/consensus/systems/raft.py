@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-raft_kv = planc.service(  # :3
+# > service raft_kv {
+raft_kv = planc.service(
     "raft_kv",
     folder="plans/consensus/systems",
     python="raft_kv.server:main",
@@ -24,7 +25,8 @@ raft_kv = planc.service(  # :3
     },
 )
 
-kv = planc.client(  # :13
+# > client kv over http on port http {
+kv = planc.client(
     "kv",
     over="http",
     port="http",

@@ -1,0 +1,73 @@
+"""The comments that tie a generated module to its plan, as the compiler writes and the runtime
+reads them.
+
+A mark quotes the plan's line instead of numbering it. Line numbers would change all over a module
+with each line that is added to its plan, and so would make unrelated edits conflict.
+
+    # > wait 1s       the next line with this text, searching on from the previous mark's line
+    # +2> wait 1s     the same, after passing over two such lines
+    # ^               the line of the previous mark
+
+The search continues at the top of the plan when it reaches the end.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_right
+
+_SAME_LINE = "# ^"
+_QUOTE = re.compile(r"# (?:\+(?P<skip>\d+))?> (?P<text>.*)")
+_BEFORE_COMMENT = re.compile(r'(?:"(?:\\.|[^"\\])*"|[^#])*')
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+_LONGEST = 72
+
+
+def is_mark(comment: str) -> bool:
+    return comment == _SAME_LINE or _QUOTE.fullmatch(comment) is not None
+
+
+def quoted_text(mark: str) -> str | None:
+    """Return the text in a mark, or None if the mark refers to the previous one."""
+    match = _QUOTE.fullmatch(mark)
+    return match["text"] if match else None
+
+
+class PlanCursor:
+    """Converts between the lines of a plan and marks. Pass it a module's marks in their order."""
+
+    def __init__(self, plan: str) -> None:
+        """`plan` is the text, with LF line endings."""
+        self._quotes = [_quote(line) for line in plan.split("\n")]
+        self._numbers: dict[str, list[int]] = {}
+        for number, text in enumerate(self._quotes, 1):
+            self._numbers.setdefault(text, []).append(number)
+        self._line = 0
+
+    def mark_for(self, line: int) -> str:
+        if line == self._line:
+            return _SAME_LINE
+        text = self._quotes[line - 1]
+        numbers = self._numbers[text]
+        skip = (bisect_right(numbers, line) - 1 - bisect_right(numbers, self._line)) % len(numbers)
+        self._line = line
+        return f"# +{skip}> {text}" if skip else f"# > {text}"
+
+    def line_of(self, mark: str) -> int | None:
+        """Return the line of a mark, or None if the plan no longer has its text."""
+        match = _QUOTE.fullmatch(mark)
+        if match is None:
+            return self._line or None
+        numbers = self._numbers.get(match["text"])
+        if numbers is None:
+            return None
+        position = bisect_right(numbers, self._line) + int(match["skip"] or 0)
+        self._line = numbers[position % len(numbers)]
+        return self._line
+
+
+def _quote(line: str) -> str:
+    """Return the start of a line without its comment and its alignment, which mean nothing."""
+    code = _BEFORE_COMMENT.match(line[: _LONGEST * 20])
+    text = _CONTROL.sub("?", " ".join(code[0].split() if code else ()))
+    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 3]}..."
