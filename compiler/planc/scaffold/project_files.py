@@ -54,7 +54,7 @@ def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
         except ConfigError as error:
             raise UsageError(str(error)) from error
     else:
-        folders = {name: _unused_folder(root, name) for name in FOLDERS}
+        folders = {name: unused_folder(root, name) for name in FOLDERS}
         config = Config(folders["plans"], folders["generated"], folders["reports"], backend)
         files[CONFIG] = _CONFIG.format(**folders, backend=backend)
     if not os.path.lexists(root / ".gitignore"):
@@ -79,7 +79,7 @@ def stack_project(root: Path, compose_file: str) -> StackProject:
     return project
 
 
-def _unused_folder(root: Path, name: str) -> str:
+def unused_folder(root: Path, name: str) -> str:
     """Avoid a folder that the project uses for something else. Plans can share theirs."""
     if name == "plans" and (root / name).is_dir():
         return name

@@ -46,8 +46,9 @@ def main(arguments: Sequence[str]) -> int:
         return _init_system(folder, given.system)
     if not given.example and (compose_file := _compose_file(folder)):
         return _init_stack(folder, compose_file)
-    files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
+    reports, files = _example_files(folder)
     _write(folder, files, "name another folder: planc init DIR")
+    _advise_on_gitignore(folder, reports)
     for inner in () if given.example else _folders_with_stacks(folder):
         command = f"planc init {shlex.quote(str(inner))}"
         print(f"note: this is an example; `{command}` writes a plan for the Compose file there")
@@ -64,6 +65,29 @@ def main(arguments: Sequence[str]) -> int:
     return CLEAN
 
 
+def _example_files(folder: Path) -> tuple[str, dict[str, bytes]]:
+    """Return the example's report folder, which is not one of the project's own, and its files."""
+    from planc.scaffold.project_files import unused_folder
+
+    files = {name: data for name, data in starter_files() if not _is_preserved(folder / name)}
+    reports = unused_folder(folder, "reports")
+    files[CONFIG] = files[CONFIG].replace(b": reports\n", f": {reports}\n".encode())
+    if ".gitignore" in files:
+        files[".gitignore"] = files[".gitignore"].replace(b"reports/", f"{reports}/".encode())
+    return reports, files
+
+
+def _advise_on_gitignore(folder: Path, reports: str) -> None:
+    """Name the outputs that the project's .gitignore does not list."""
+    try:
+        lines = (folder / ".gitignore").read_text("utf-8-sig", "replace").splitlines()
+    except OSError:
+        lines = []
+    listed = {line.rstrip().strip("/") for line in lines}
+    if missing := [f"{name}/" for name in (".planc", reports) if name not in listed]:
+        print(f"note: add {' and '.join(missing)} to {folder / '.gitignore'}")
+
+
 def _init_system(folder: Path, system: str) -> int:
     from planc.scaffold.system_project import BACKEND, missing_prerequisites, system_project
 
@@ -71,8 +95,7 @@ def _init_system(folder: Path, system: str) -> int:
     config, path, texts = system_project(root, system)
     files = {name: text.encode() for name, text in texts.items()}
     _write(folder, files, "run it with `planc run`, or rename it to get a new one")
-    if ".gitignore" not in files and CONFIG in files:
-        print(f"note: add .planc/ and {config.reports}/ to .gitignore")
+    _advise_on_gitignore(folder, config.reports)
     for remedy in missing_prerequisites(root, config, path):
         print(f"before the first run: {remedy}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
@@ -107,8 +130,7 @@ def _init_stack(folder: Path, compose_file: str) -> int:
     print(f"read {compose_file} ({project.plan.summary})")
     for note in project.plan.notes:
         print(f"note: {note}")
-    if ".gitignore" not in files:
-        print(f"note: add .planc/ and {project.config.reports}/ to .gitignore")
+    _advise_on_gitignore(folder, project.config.reports)
     for remedy in _missing_for_docker(root):
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
