@@ -1,4 +1,7 @@
-"""Pytest collector for .plan files, which makes `pytest plans/` work.
+"""Pytest collector for .plan files and for generated modules, which always runs the current plan.
+
+A module has no hash of its plan, because that would conflict in every merge. It is compared with
+the compiler's output instead, and if it differs, that output runs in its place.
 
 An unchanged plan is not compiled, and its module is imported only when one of its scenarios runs.
 Collection reads names, tags and lines from the compiler's index. Parametrized scenarios are the
@@ -11,6 +14,8 @@ from __future__ import annotations
 import importlib.util
 import os
 import sys
+import tempfile
+import warnings
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,6 +25,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from planc.atomic_write import write_atomically
+from planc_vocabulary.module_header import generated_from
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result
@@ -29,6 +35,36 @@ MODULES = os.path.join(".planc", "modules")
 """Directory for modules whose copy in the project's output directory is missing or stale."""
 DECLARATION = "planc_scenario"
 """The function attribute that marks a scenario for the runtime's plug-in."""
+_STARTED_BY_PLANC = "planc_request"
+"""The option that is set if a planc command has just compiled the modules of the session."""
+_REPORTED = pytest.StashKey[dict[Path, Path]]()
+"""The file whose collection reported the errors of a plan, by the plan's path."""
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection(session: pytest.Session) -> None:
+    """Add the plans to a bare `pytest` whose `testpaths` would silently leave them out."""
+    config = session.config
+    if config.args_source is not config.ArgsSource.TESTPATHS or config.getoption("pyargs"):
+        return
+    from planc.pytest_discovery import omitted_plan_folders
+
+    testpaths = [Path(os.path.abspath(config.rootpath / each)) for each in config.args]
+    for folder in omitted_plan_folders(config.rootpath, testpaths):
+        path = [each for each in (folder, *folder.parents) if config.rootpath in each.parents]
+        ignore = config.hook.pytest_ignore_collect
+        if not any(ignore(collection_path=each, config=config) for each in path):
+            config.args.append(str(folder))
+
+
+def pytest_ignore_collect(collection_path: Path) -> bool | None:
+    is_module = collection_path.match("test_*.py") and generated_from(collection_path) is not None
+    is_ours = is_module or collection_path.suffix == SUFFIX
+    if not is_ours or not collection_path.is_file():
+        return None
+    from planc.pytest_discovery import is_foreign
+
+    return is_foreign(collection_path) or None
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -37,15 +73,124 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
     return None
 
 
-class PlanFile(pytest.Module):
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makemodule(
+    module_path: Path, parent: pytest.Collector
+) -> pytest.Module | None:
+    """Collect a module whose plan is or was here. The runtime's plug-in imports all others."""
+    if parent.config.getoption(_STARTED_BY_PLANC, None):
+        return None
+    source = generated_from(module_path)
+    if source is None:
+        return None
+    from planc.pytest_discovery import is_orphan, root_with_plan
+
+    root = root_with_plan(module_path, source)
+    if root is None and not is_orphan(module_path, source):
+        return None
+    module: ModuleOfPlan = ModuleOfPlan.from_parent(parent, path=module_path)
+    module.root, module.source = root, source
+    return module
+
+
+class _Compiled(pytest.Module):
+    """A file whose tests are the scenarios of a plan as it is now."""
+
+    def _compile(self) -> Result:
+        raise NotImplementedError
+
+    def _compile_plan(self, plan: Path, root: Path) -> Result:
+        from planc import pipeline
+        from planc.config import ConfigError
+
+        try:
+            return pipeline.compile([plan], root=root)
+        except ConfigError as error:
+            raise self.CollectError(str(error)) from None
+
+    def _getobj(self) -> ModuleType:
+        return load_module(self._compile(), self.config)
+
+    def _is_valid(self, result: Result, advice: str = "") -> bool:
+        """Raise the errors of a plan, once for the plan and its module together."""
+        if not result.has_errors:
+            return True
+        reported = self.config.stash.setdefault(_REPORTED, {})
+        if reported.setdefault(Path(result.root, result.plans[0].path), self.path) == self.path:
+            raise self.CollectError(diagnostics_text(result) + advice)
+        return False
+
+
+class ModuleOfPlan(_Compiled):
+    """A generated module. Its `root` is None if the plan was deleted or renamed."""
+
+    root: Path | None
+    source: str
+
+    def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
+        if self.root is None:
+            yield self._orphan("no longer exists")
+            return
+        result = self._compile()
+        if not self._is_valid(result, "help: fix the plan, then run `planc compile`"):
+            return
+        if result.plans[0].is_library:
+            yield self._orphan("no longer compiles to it")
+            return
+        if stale := _stale_modules(result):
+            self._warn(
+                f"`{stale[0].output}` is out of date, so the current `{self.source}` runs "
+                "instead; `planc compile` updates the module"
+            )
+        yield from super().collect()
+
+    def _compile(self) -> Result:
+        assert self.root is not None
+        return self._compile_plan(self.root / self.source, self.root)
+
+    def _orphan(self, why: str) -> pytest.Item:
+        """Return a test that fails. An error of the collection would stop all other tests."""
+        from planc.pipeline.project_diagnostics import code_of
+
+        message = (
+            f"error[{code_of('orphaned-module')}]: `{self.nodeid}` is orphaned: "
+            f"`{self.source}` {why}\nhelp: `planc compile` removes it"
+        )
+        if any(f"{self.path.name}::" in argument for argument in self.config.args):
+            raise self.CollectError(message)
+        item: Orphan = Orphan.from_parent(self, name="orphaned_module")
+        item.message = message
+        return item
+
+    def _warn(self, text: str) -> None:
+        """Record a warning that `-W error` does not raise, because the results are right."""
+        message = warnings.WarningMessage(
+            pytest.PytestWarning(text), pytest.PytestWarning, str(self.path), 1
+        )
+        self.ihook.pytest_warning_recorded.call_historic(
+            kwargs={"warning_message": message, "when": "collect", "nodeid": "", "location": None}
+        )
+
+
+class Orphan(pytest.Item):
+    message: str
+
+    def runtest(self) -> None:
+        pytest.fail(self.message, pytrace=False)
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        return self.path, 0, self.name
+
+
+class PlanFile(_Compiled):
     """A plan as a lazily imported test module."""
 
     _fixtures: Any = None
 
     def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
         result = self._compile()
-        if result.has_errors:
-            raise self.CollectError(diagnostics_text(result))
+        if not self._is_valid(result):
+            return
         index = result.plans[0].index
         for row in index["scenarios"] if index else ():
             if row["parameters"] or self._repeats():
@@ -53,17 +198,10 @@ class PlanFile(pytest.Module):
             else:
                 yield Scenario.of(self, index or {}, row)
 
-    def _getobj(self) -> ModuleType:
-        return load_module(self._compile())
-
     def _compile(self) -> Result:
-        from planc import pipeline
-        from planc.config import ConfigError
+        from planc.pytest_discovery import root_of
 
-        try:
-            return pipeline.compile([self.path])
-        except ConfigError as error:
-            raise self.CollectError(str(error)) from None
+        return self._compile_plan(self.path, root_of(self.path))
 
     def fixtures_for(self, function: Callable[[], None]) -> Any:
         """Return pytest's fixture information, which all parameterless functions share."""
@@ -143,10 +281,9 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
 # --- modules ------------------------------------------------------------------------------------
 
 
-def load_module(result: Result) -> ModuleType:
+def load_module(result: Result, config: pytest.Config) -> ModuleType:
     """Import the module of a compiled plan, using the project's copy if it is up to date."""
-    [plan] = result.plans
-    path = module_path(result, plan)
+    path = _current_modules(result, config) / result.plans[0].output
     name = f"planc_plans.{path.stem}_{abs(hash(str(path))):x}"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
@@ -157,24 +294,38 @@ def load_module(result: Result) -> ModuleType:
     return module
 
 
-def module_path(result: Result, plan: PlanResult) -> Path:
-    """Return the path of an up-to-date copy of the module.
+def _current_modules(result: Result, config: pytest.Config) -> Path:
+    """Return a folder with the module and its libraries, up to date and at their usual paths."""
+    if not _stale_modules(result):
+        return Path(result.root)
+    try:
+        return _write_modules(result, Path(result.root, MODULES))
+    except OSError:
+        # The project is read-only.
+        scratch = tempfile.TemporaryDirectory(prefix="planc-")
+        config.add_cleanup(scratch.cleanup)
+        return _write_modules(result, Path(scratch.name))
 
-    Its library modules are also up to date and have the same relative paths as in the project.
-    """
-    if all(_read(Path(result.root, each.output)) == each.text for each in result.modules):
-        return Path(result.root, plan.output)
+
+def _stale_modules(result: Result) -> list[PlanResult]:
+    return [each for each in result.modules if _read(Path(result.root, each.output)) != each.text]
+
+
+def _write_modules(result: Result, folder: Path) -> Path:
+    from planc.pipeline.generated_module_writer import remove_bytecode
+
     for each in result.modules:
-        cached = Path(result.root, MODULES, each.output)
-        if _read(cached) != each.text:
-            cached.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(cached, each.text or "")
-    return Path(result.root, MODULES, plan.output)
+        path = folder / each.output
+        if _read(path) != each.text:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            remove_bytecode(str(path))
+            write_atomically(path, each.text or "")
+    return folder
 
 
 def _read(path: Path) -> str | None:
     try:
-        return path.read_bytes().decode("utf-8")
+        return path.read_text("utf-8-sig")
     except (OSError, UnicodeDecodeError):
         return None
 

@@ -6,6 +6,9 @@ import subprocess
 import sys
 from contextlib import closing
 
+STORED_MODULES = ("-p", "no:planc_files")
+"""Turns off the compiler's plug-in, which would run the plans in place of their old modules."""
+
 
 def python(folder, *arguments):
     command = [sys.executable, *arguments]

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from .projects import planc, python, recorded_runs, verdicts
+from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -41,7 +41,8 @@ def project(tmp_path):
 
 @pytest.mark.parametrize("suite", SUITES)
 def test_generated_modules_give_the_same_verdicts(project, suite):
-    done = python(project, "-m", "pytest", "-q", "--import-mode=importlib", f"generated/{suite}")
+    options = ("-q", "--import-mode=importlib", *STORED_MODULES)
+    done = python(project, "-m", "pytest", *options, f"generated/{suite}")
     wanted = {
         (plan, test): CORRECTED.get((plan, test), verdict)
         for plan, tests in VERDICTS.items()
@@ -49,6 +50,12 @@ def test_generated_modules_give_the_same_verdicts(project, suite):
         if plan.startswith(f"{suite}/")
     }
     assert verdicts(project / "reports") == wanted, done.stdout
+
+
+def test_a_bare_pytest_runs_the_unchanged_plans_of_old_modules_once(project):
+    done = python(project, "-m", "pytest", "-q", "-k", "test_queue or queue.plan")
+    assert done.returncode == 0, done.stdout
+    assert f"{len(VERDICTS['queue/queue'])} passed" in done.stdout
 
 
 def test_plans_have_no_errors(project):

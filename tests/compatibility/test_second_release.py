@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from .projects import planc, python, recorded_runs, verdicts
+from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
 RELEASE = Path(__file__).parent / "second_release"
 STORED = RELEASE / "stored"
 FINDING = "plans/found/history_is_linearizable_after_restart.plan"
-PYTEST = ("-m", "pytest", "-q", "--import-mode=importlib")
+PYTEST = ("-m", "pytest", "-q", "--import-mode=importlib", *STORED_MODULES)
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from .projects import planc, python, recorded_runs, verdicts
+from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -49,14 +49,16 @@ def covered_lines(reports):
     return {line.get("number") for line in lines if line.get("hits") != "0"}
 
 
-def test_generated_modules_give_the_same_verdicts_and_lines(project):
+@pytest.mark.parametrize("arguments", [(*STORED_MODULES, "generated"), ()], ids=["modules", "bare"])
+def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
     stored = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))
 
-    done = python(project, "-m", "pytest", "-q", "generated")
+    done = python(project, "-m", "pytest", "-q", *arguments)
 
     expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
     assert verdicts(project / "reports") == expected, done.stdout
     assert "failing.plan:13" in done.stdout
+    assert "2 failed, 4 passed" in done.stdout
 
 
 def test_a_saved_finding_still_reproduces(project):

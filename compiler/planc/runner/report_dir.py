@@ -16,11 +16,11 @@ from typing import IO
 from planc.errors import UsageError
 from planc_runtime.errors import PlancError
 from planc_runtime.session_request import SessionRequest
+from planc_vocabulary.output_folders import SCRATCH_MARKER
 from planc_vocabulary.report_dir_lock import ReportDir
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"
-_SCRATCH_LOCK = ".planc-scratch"
 
 
 def lock_or_side_dir(reports: Path) -> ReportDir:
@@ -75,7 +75,7 @@ def scratch_dir(reports: Path, prefix: str) -> Iterator[Path]:
     """Yield a temporary folder, after removing those that killed processes have left."""
     with _writing(reports):
         reports.mkdir(parents=True, exist_ok=True)
-        for marker in reports.glob(f"{prefix}*/{_SCRATCH_LOCK}"):
+        for marker in reports.glob(f"{prefix}*/{SCRATCH_MARKER}"):
             with suppress(OSError), marker.open() as stale:
                 fcntl.flock(stale, fcntl.LOCK_EX | fcntl.LOCK_NB)
                 shutil.rmtree(marker.parent)
@@ -85,7 +85,7 @@ def scratch_dir(reports: Path, prefix: str) -> Iterator[Path]:
     # The marker gets its final name only when it is locked, so that no other run removes it.
     with scratch as folder, (marker := Path(folder, "new")).open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        marker.rename(marker.with_name(_SCRATCH_LOCK))
+        marker.rename(marker.with_name(SCRATCH_MARKER))
         yield Path(folder)
 
 

@@ -32,7 +32,9 @@ class RunRequest(SessionRequest):
     def environment(self) -> dict[str, str]:
         overrides = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
         overrides |= {"PLANC_TRACE": "1"} if self.trace else {}
-        overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.isolated else {}
+        if self.isolated:
+            # Like `addopts`, the variable may name options of the disabled plug-ins.
+            overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": ""}
         if budget := load_config(self.root).budget:
             overrides[run_budget.VARIABLE] = run_budget.encode(budget)
         if self.python_path:

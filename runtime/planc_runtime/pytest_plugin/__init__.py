@@ -9,7 +9,9 @@ from __future__ import annotations
 import argparse
 from argparse import ArgumentTypeError
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +22,7 @@ from planc_runtime.pytest_plugin.collection import (
     pytest_collection_modifyitems as pytest_collection_modifyitems,
 )
 from planc_runtime.pytest_plugin.collection import pytest_generate_tests as pytest_generate_tests
+from planc_runtime.pytest_plugin.collection import pytest_ignore_collect as pytest_ignore_collect
 from planc_runtime.pytest_plugin.collection import pytest_itemcollected as pytest_itemcollected
 from planc_runtime.pytest_plugin.collection import (
     pytest_pycollect_makemodule as pytest_pycollect_makemodule,
@@ -28,11 +31,18 @@ from planc_runtime.pytest_plugin.execution import pytest_pyfunc_call as pytest_p
 from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
+from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc, turn_off_junit
+from planc_runtime.pytest_plugin.project_outputs import (
+    pytest_load_initial_conftests as pytest_load_initial_conftests,
+)
 from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.planted_bug_option import AddPlant
 from planc_vocabulary.simulator_versions import VERSIONS
+
+_COMPILER_PLUGIN = ("planc_files", "planc.pytest_collector")
+"""Its names as an entry point and as a module."""
 
 
 def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float]:
@@ -50,6 +60,7 @@ class _LoadRequest(argparse.Action):
     """Expands a request file in place, so that later options override it as usual."""
 
     def __call__(self, parser: Any, namespace: Any, value: Any, flag: str | None = None) -> None:
+        setattr(namespace, self.dest, value)
         try:
             SessionRequest.load_into(namespace, Path(value))
         except (OSError, ValueError) as error:
@@ -72,9 +83,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )  # fmt: skip
     option(
         "--planc-reports",
-        default="reports",
+        default=None,
         metavar="DIR",
-        help="the report directory (default: reports)",
+        help="the report directory (default: that of each plan's project)",
     )
     option("--planc-plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
     option(
@@ -145,7 +156,19 @@ def _control(text: str) -> str:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(Session(config), SESSION)
+    turn_off_junit(config)
+    if not is_started_by_planc(config):
+        _load_compiler_plugin(config.pluginmanager)
     if request_of(config).backend != "sim" and config.getoption("maxschedchunk", 1) is None:
         # Hand out tests one at a time. A pytest-xdist worker that still had a queue when the
         # exclusive scenarios begin would alternate with them and run its queue alone.
         config.option.maxschedchunk = 1
+
+
+def _load_compiler_plugin(plugins: pytest.PytestPluginManager) -> None:
+    """Load the plug-in that detects stale modules, in a session that loads plug-ins by name."""
+    if any(plugins.has_plugin(name) or plugins.is_blocked(name) for name in _COMPILER_PLUGIN):
+        return
+    with suppress(ImportError):
+        if find_spec(_COMPILER_PLUGIN[1]) is not None:
+            plugins.import_plugin(_COMPILER_PLUGIN[1])

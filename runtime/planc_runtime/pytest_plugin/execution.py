@@ -5,12 +5,13 @@ tracebacks.
 from __future__ import annotations
 
 from collections.abc import Generator
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, chdir, nullcontext
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
+from planc_runtime.pytest_plugin.report_folders import plan_of
 from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name
 from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
 from planc_runtime.results.progress_messages import ScenarioResult, encode
@@ -50,13 +51,14 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     resume_collections()
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
-    request = request_of(item.config)
+    request, plan = request_of(item.config), plan_of(item)
+    assert plan is not None
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
     options = Options(
         backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
         seed=request.seed,
         simulator=request.simulator,
-        reports=request.reports,
+        reports=session.reports_of(plan),
         plant=request.plant,
         control=None if control == SURVEY else control,
         survey=control == SURVEY or bool(request.control_of),
@@ -73,7 +75,8 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     parameters = {name: item.funcargs[name] for name in names}
     test = Test(test_name(item), item.nodeid, _repetition(item))
     try:
-        with _host_lock(item, options.backend):
+        # Commands and planc.yaml are found from the working directory, which `planc run` also sets.
+        with _host_lock(item, options.backend), chdir(plan.root):
             summary, folder = run_scenario(declaration, parameters, options, test)
     except PlancError as error:
         pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)

@@ -1,0 +1,36 @@
+"""Recognition of the folders that planc wrote, in this release or an earlier one.
+
+They hold copies of plans, temporary modules and the files of nodes, none of which is a test. A
+report directory is not skipped as a whole, because a project may keep its own tests in a folder of
+that name.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+SCRATCH_MARKER = ".planc-scratch"
+_REPORT_MARKERS = (".busy", "trends.sqlite", "run.json", "hunt.md")
+_SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
+
+
+def is_report_directory(folder: Path) -> bool:
+    return any((folder / name).is_file() for name in _REPORT_MARKERS)
+
+
+def is_private_folder(folder: Path) -> bool:
+    """Return whether everything in a folder was written by planc or by the nodes of a scenario."""
+    if folder.name == ".data":
+        return is_report_directory(folder.parent)
+    return folder.name == ".planc" or (folder / SCRATCH_MARKER).exists()
+
+
+def is_in_scenario_folder(path: Path) -> bool:
+    return any(map(_is_scenario_folder, (path, *path.parents)))
+
+
+def _is_scenario_folder(folder: Path) -> bool:
+    if folder.parent.name != "scenarios":
+        return False
+    found = [(folder / name).exists() for name in _SCENARIO_FILES]
+    return all(found) or (any(found) and (folder / "source.plan").exists())

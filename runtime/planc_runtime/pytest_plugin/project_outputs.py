@@ -1,0 +1,35 @@
+"""Pytest hooks that keep a session of `planc run` from writing the project's own result files.
+
+A project's `addopts` and PYTEST_ADDOPTS describe the run of its own tests. Applied to scenarios,
+they would replace that run's JUnit and coverage files, and fail on its coverage threshold. Options
+that follow `--` on planc's command line are meant for this session, and stay in effect.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+
+import pytest
+
+from planc_runtime.session_request import REQUEST_OPTION
+
+
+def is_started_by_planc(config: pytest.Config) -> bool:
+    return _was_typed(config, REQUEST_OPTION)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_load_initial_conftests(early_config: pytest.Config) -> Generator[None]:
+    """Turn off pytest-cov, which starts in this hook. `--no-cov` is unknown without it."""
+    if is_started_by_planc(early_config) and not _was_typed(early_config, "--cov"):
+        early_config.known_args_namespace.cov_source = []
+    return (yield)
+
+
+def turn_off_junit(config: pytest.Config) -> None:
+    if is_started_by_planc(config) and not _was_typed(config, "--junitxml", "--junit-xml"):
+        config.option.xmlpath = None
+
+
+def _was_typed(config: pytest.Config, *prefixes: str) -> bool:
+    return any(str(each).startswith(prefixes) for each in config.invocation_params.args)

@@ -1,0 +1,70 @@
+"""Choice of the report directory of each plan in a session, which may span several projects."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Iterable
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import lru_cache
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.pytest_plugin.scenario_items import declaration_of
+
+_DEFAULT = "reports"
+
+
+@dataclass(frozen=True)
+class PlanInProject:
+    root: Path
+    source: str
+    """The plan's path from the root."""
+    key: str
+    """The plan's folder in a report directory."""
+
+
+def plan_of(item: pytest.Item) -> PlanInProject | None:
+    """Return the plan of a scenario, or None for any other test."""
+    declaration = declaration_of(item)
+    if declaration is None:
+        return None
+    from planc_runtime.plan.sourcemap import project_root
+
+    plan = declaration.plan
+    return PlanInProject(project_root(item.path, plan.source), plan.source, plan.key)
+
+
+def report_folders(
+    plans: Iterable[PlanInProject], chosen: Path | None
+) -> dict[PlanInProject, Path]:
+    """Return the directory of each plan: the chosen one, or else that of its project.
+
+    Plans that would overwrite each other get subdirectories, named after the folders they are in.
+    """
+    folders = {plan: chosen or _configured_in(plan.root) for plan in plans}
+    users = Counter((folder, plan.key) for plan, folder in folders.items())
+    homes = {
+        plan: plan.root / plan.source.rpartition(plan.key)[0]
+        for plan, folder in folders.items()
+        if users[folder, plan.key] > 1
+    }
+    for plan, home in homes.items():
+        common = os.path.commonpath([each.root for each in homes if folders[each] == folders[plan]])
+        homes[plan] = Path(os.path.relpath(home, common))
+    return {plan: folder / homes.get(plan, "") for plan, folder in folders.items()}
+
+
+@lru_cache
+def _configured_in(root: Path) -> Path:
+    """Return the `reports` of a project. The compiler reports the errors of an invalid file."""
+    import yaml
+
+    for name in ("planc.yaml", "planc.yml"):
+        with suppress(OSError, ValueError, yaml.YAMLError):
+            settings = yaml.safe_load((root / name).read_text("utf-8-sig"))
+            if isinstance(settings, dict) and isinstance(settings.get("reports"), str):
+                return Path(os.path.normpath(root / settings["reports"]))
+    return root / _DEFAULT

@@ -1,0 +1,136 @@
+"""Random sequences of edits and commands, compared with a model of the tests and their reports."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from random import Random
+
+import pytest
+from tests.suites.repository import (
+    NESTED,
+    REPORTS,
+    UNIT_TESTS,
+    Repository,
+    library_text,
+    outcomes,
+    plan_text,
+)
+
+pytestmark = pytest.mark.process
+
+NAMES = ("up", "down", "left")
+ROUNDS = 6
+
+
+@dataclass
+class Project:
+    """The model of one project."""
+
+    folder: str
+    plans: dict[str, tuple[int, int]] = field(default_factory=lambda: {"up": (1, 0)})
+    """The value that each plan expects, and the number of comments at its top."""
+    library: int = 1
+    modules: set[str] = field(default_factory=set)
+    reported: dict[str, bool] = field(default_factory=dict)
+    """Whether each plan passed when it last ran."""
+
+    def passes(self, name: str) -> bool:
+        return self.plans[name][0] == self.library
+
+    def edit(self, random: Random) -> str:
+        name, unused = random.choice(sorted(self.plans)), sorted({*NAMES} - {*self.plans})
+        value, comments = self.plans[name]
+        kinds = ["value", "comment", "library"] + ["add", "rename"] * bool(unused)
+        match kind := random.choice(kinds + ["delete"] * (len(self.plans) > 1)):
+            case "value":
+                self.plans[name] = (3 - value, comments)
+            case "comment":
+                self.plans[name] = (value, comments + 1)
+            case "library":
+                self.library = 3 - self.library
+            case "add" | "rename":
+                self.plans[random.choice(unused)] = (value, comments)
+        if kind in ("rename", "delete"):
+            del self.plans[name]
+        return f"{kind} {self.folder} {name}"
+
+    def save(self, repository: Repository) -> None:
+        plans = f"{self.folder}/plans"
+        for name in NAMES:
+            (repository.root / plans / f"{name}.plan").unlink(missing_ok=True)
+        repository.write({f"{plans}/{n}.plan": plan_text(*p) for n, p in self.plans.items()})
+        repository.write({f"{plans}/lib/values.plan": library_text(self.library)})
+
+    def tests(self, folders: set[str]) -> list[tuple[str, bool]]:
+        """Return the tests that pytest must run in these folders, and record their reports."""
+        prefix = "" if self.folder == "." else self.folder.replace("/", ".") + "."
+        modules = self.modules if "generated" in folders else set()
+        found = [
+            (f"{prefix}generated.test_{name}::orphaned_module", False)
+            for name in modules - {*self.plans}
+        ]
+        for name in self.plans:
+            if name in modules or "plans" in folders:
+                file = f"generated.test_{name}" if name in modules else f"plans.{name}.plan"
+                found.append((f"{prefix}{file}::test_it_is_known", self.passes(name)))
+                self.reported[name] = self.passes(name)
+        return found
+
+
+def run_pytest(repository: Repository, projects: list[Project], random: Random) -> str:
+    junit = repository.root.parent / "session.xml"
+    options = [f"--junitxml={junit}", *(["-n", "2"] if random.random() < 0.15 else [])]
+    project = random.choice(projects)
+    place = random.choice(["all", "all", "nested", "plans", *["generated"] * bool(project.modules)])
+    if place == "all":
+        expected = [test for each in projects for test in each.tests({"plans", "generated"})]
+        cwd, expected = ".", expected + [(name, True) for name in UNIT_TESTS]
+    elif place == "nested":
+        cwd, expected = NESTED, projects[1].tests({"plans", "generated"})
+    else:
+        cwd, expected = f"{project.folder}/{place}", project.tests({place})
+    done = repository.pytest(*options, cwd=cwd)
+    assert outcomes(junit) == sorted(expected), done.stdout
+    assert done.returncode == (not all(passed for _, passed in expected)), done.stdout
+    return f"pytest {options[1:]} in {cwd}"
+
+
+def run_planc(repository: Repository, project: Project) -> str:
+    done = repository.start("planc", "run", cwd=f"{project.folder}/plans")
+    project.modules = {*project.plans}
+    project.reported = {name: project.passes(name) for name in project.plans}
+    failed = [name for name in project.plans if not project.passes(name)]
+    assert done.returncode == bool(failed), done.stdout
+    assert done.stdout.splitlines()[-1].startswith("exit status 1") == bool(failed)
+    for name in failed:
+        assert f"{name}.plan:{5 + project.plans[name][1]}  expect" in done.stdout
+    return f"planc run in {project.folder}"
+
+
+def reports_of(root: Path) -> dict[Path, bool]:
+    return {path: outcomes(path)[0][1] for path in root.rglob("junit.xml")}
+
+
+@pytest.mark.parametrize(
+    "seed", [0, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(1, 10))]
+)
+def test_commands_agree_with_the_model(repository: Repository, seed: int) -> None:
+    random, projects = Random(seed), [Project(folder) for folder in REPORTS]
+    for _ in range(ROUNDS):
+        for project in random.choices(projects, k=4):
+            if random.random() < 0.35:
+                repository.compile(project.folder)
+                project.modules = {*project.plans}
+                print(f"planc compile in {project.folder}")
+            print(project.edit(random))
+            project.save(repository)
+        if random.random() < 0.25:
+            print(run_planc(repository, random.choice(projects)))
+        else:
+            print(run_pytest(repository, projects, random))
+        assert reports_of(repository.root) == {
+            repository.root / each.folder / REPORTS[each.folder] / name / "junit.xml": passed
+            for each in projects
+            for name, passed in each.reported.items()
+        }
