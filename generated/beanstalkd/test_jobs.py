@@ -53,7 +53,6 @@ workers = planc.workload(
     catches=["once_a_minute"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["crash", "lose_unsynced", "start"],
     user_code=[beanstalkd.jobs],
 )
 async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -> None:
@@ -92,7 +91,6 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
     catches=["once_a_minute"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["fill_disk", "lose_unsynced", "start"],
     user_code=[beanstalkd.jobs],
 )
 async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(

@@ -88,7 +88,6 @@ counters = planc.workload(
         "local": "its limits are milliseconds: time is exact on sim, real processes share theirs",
         "docker": "its limits are milliseconds: time is exact on sim, real processes share theirs",
     },
-    needs=["slow"],
     user_code=["checks:every_read_was_written"],
 )
 async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None:
@@ -203,7 +202,6 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     "responses are correct and complete, even on a busy host",
     clusters=[caches],
     timeout=60.0,
-    needs=["slow"],
     user_code=["checks:every_read_was_written"],
 )
 async def test_responses_are_correct_and_complete_even_on_a_busy_host(
@@ -323,7 +321,6 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
     "a cache that was killed is empty",
     clusters=[caches],
     timeout=60.0,
-    needs=["restart"],
 )
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
 

@@ -201,7 +201,6 @@ worker = planc.cluster(
     clusters=[db, migrate, cache, api, gateway, worker],
     covers=["stk-retry", "stk-outbox", "stk-cache", "stk-reconnect"],
     catches=["retry_without_key", "no_outbox", "stale_cache", "never_reconnects"],
-    needs=["partition", "pause", "restart"],
     user_code=[tables],
 )
 async def test_each_order_is_shipped_once_and_prices_are_current(

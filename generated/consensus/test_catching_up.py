@@ -67,7 +67,6 @@ updates = planc.workload(
     covers=["con-follower-back"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
-    needs=["crash"],
 )
 async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
@@ -121,7 +120,6 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     covers=["con-follower-back", "con-snapshot"],
     catches=["snapshot_at_last_index"],
     timeout=60.0,
-    needs=["crash", "start"],
 )
 async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,

@@ -46,7 +46,6 @@ registers = planc.workload(
     covers=["con-clock"],
     catches=["clock_lease"],
     timeout=90.0,
-    needs=["drift", "jump", "partition", "skew"],
 )
 async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     s: planc.Scenario,

@@ -46,7 +46,6 @@ registers = planc.workload(
     covers=["con-split-brain"],
     catches=["stale_read", "ack_before_quorum"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     s: planc.Scenario,
@@ -84,7 +83,6 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     covers=["con-oneway"],
     catches=["no_step_down"],
     timeout=90.0,
-    needs=["bridge", "partition_one_way"],
 )
 async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
     s: planc.Scenario,

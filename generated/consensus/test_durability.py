@@ -46,7 +46,6 @@ writers = planc.workload(
     covers=["con-linear"],
     catches=["skip_fsync", "snapshot_unsynced"],
     timeout=90.0,
-    needs=["lose_unsynced", "start"],
 )
 async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -84,7 +83,6 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
     covers=["con-minority-loss"],
     catches=["skip_fsync"],
     timeout=60.0,
-    needs=["fail_fsync", "start"],
 )
 async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     s: planc.Scenario,

@@ -157,7 +157,6 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
     covers=["con-failover"],
     catches=["read_before_first_commit"],
     timeout=120.0,
-    needs=["crash", "start"],
 )
 async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
     s: planc.Scenario,

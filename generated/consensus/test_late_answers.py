@@ -36,7 +36,6 @@ store = planc.cluster(
     covers=["con-elect", "con-leader-back"],
     catches=["delayed_reply_accepted"],
     timeout=300.0,
-    needs=["crash", "isolate", "partition", "partition_one_way", "slow", "start"],
 )
 async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,

@@ -67,7 +67,6 @@ contended = planc.workload(
     covers=["con-lifecycle"],
     catches=["forget_term"],
     timeout=60.0,
-    needs=["start", "stop"],
 )
 async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     s: planc.Scenario,
@@ -151,7 +150,6 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     covers=["con-size"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    needs=["crash", "partition", "start"],
 )
 # ^
 @planc.for_values("size", [3, 5, 7])

@@ -60,7 +60,6 @@ roaming = planc.workload(
     covers=["con-minority-loss"],
     catches=["vote_for_outdated_log"],
     timeout=90.0,
-    needs=["crash", "partition"],
 )
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
 
@@ -135,7 +134,6 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
     covers=["con-majority-loss"],
     catches=["ack_before_quorum"],
     timeout=90.0,
-    needs=["crash"],
 )
 async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
     s: planc.Scenario,

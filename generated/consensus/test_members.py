@@ -51,7 +51,6 @@ registers = planc.workload(
     covers=["con-reconfigure"],
     catches=["membership_old_majority"],
     timeout=90.0,
-    needs=["partition", "start"],
 )
 async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     s: planc.Scenario,

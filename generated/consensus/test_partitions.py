@@ -66,7 +66,6 @@ registers_of_four = planc.workload(
     covers=["con-split-brain"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_in_an_even_split_neither_half_acknowledges_a_write(
     s: planc.Scenario,
@@ -116,7 +115,6 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
     covers=["con-partition"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     s: planc.Scenario,
@@ -168,7 +166,6 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     covers=["con-leader-back"],
     catches=["no_step_down"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     s: planc.Scenario,

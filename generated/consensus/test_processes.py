@@ -47,7 +47,6 @@ registers = planc.workload(
     covers=["con-failover", "con-pause", "con-lifecycle"],
     catches=["cas_ignores_old"],
     timeout=60.0,
-    needs=["crash", "pause", "restart"],
 )
 async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     s: planc.Scenario,

@@ -46,7 +46,6 @@ registers = planc.workload(
     covers=["con-elect", "con-consistent"],
     catches=["truncate_without_conflict", "commit_past_match"],
     timeout=120.0,
-    needs=["partition", "slow"],
 )
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 

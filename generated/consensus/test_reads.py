@@ -75,7 +75,6 @@ busy = planc.workload(
     covers=["con-stale"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
 
@@ -115,7 +114,6 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
     covers=["con-stale"],
     catches=["stale_read"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     s: planc.Scenario,
@@ -141,7 +139,6 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     covers=["con-pause"],
     catches=["resume_serves_reads"],
     timeout=120.0,
-    needs=["partition", "pause", "slow"],
 )
 async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     s: planc.Scenario,

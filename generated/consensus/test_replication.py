@@ -45,7 +45,6 @@ writers = planc.workload(
     covers=["con-replicate"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
-    needs=["partition", "restart"],
 )
 async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     s: planc.Scenario,
@@ -133,7 +132,6 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     covers=["con-consistent"],
     catches=["applies_uncommitted"],
     timeout=60.0,
-    needs=["isolate", "partition"],
 )
 async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,

@@ -55,7 +55,6 @@ registers = planc.workload(
         "local": "its bounds are for a machine of its own",
         "docker": "its bounds are for a machine of its own",
     },
-    needs=["slow"],
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -104,7 +103,6 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
         "local": "its bounds are for a machine of its own",
         "docker": "its bounds are for a machine of its own",
     },
-    needs=["slow", "start"],
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,

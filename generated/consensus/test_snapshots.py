@@ -62,7 +62,6 @@ patient = planc.workload(
     covers=["con-snapshot"],
     catches=["snapshot_drops_tail", "snapshot_at_last_index"],
     timeout=90.0,
-    needs=["crash", "restart"],
 )
 async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     s: planc.Scenario,
@@ -126,7 +125,6 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     covers=["con-snapshot"],
     catches=["snapshot_without_members"],
     timeout=60.0,
-    needs=["crash", "start"],
 )
 async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     s: planc.Scenario,
@@ -188,7 +186,6 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     covers=["con-snapshot"],
     catches=["lost_snapshot_dedup", "no_dedup"],
     timeout=120.0,
-    needs=["partition_one_way", "restart"],
 )
 async def test_retried_requests_are_applied_once_even_across_snapshots(
     s: planc.Scenario,

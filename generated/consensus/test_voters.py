@@ -35,17 +35,6 @@ trio = planc.cluster(
     covers=["con-elect"],
     catches=["forget_vote"],
     timeout=180.0,
-    needs=[
-        "crash",
-        "cut",
-        "partition",
-        "partition_one_way",
-        "pause",
-        "refuse",
-        "resume",
-        "slow",
-        "start",
-    ],
 )
 async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     s: planc.Scenario,

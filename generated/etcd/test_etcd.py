@@ -52,7 +52,6 @@ registers = planc.workload(
     catches=["slow_election", "separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -86,7 +85,6 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["restart"],
 )
 async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> None:
 
@@ -120,7 +118,6 @@ async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> N
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_the_leader_is_paused_past_the_election_timeout(
     s: planc.Scenario,

@@ -52,7 +52,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["slow"],
 )
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
 
@@ -93,7 +92,6 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["drop"],
 )
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
 

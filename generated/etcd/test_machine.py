@@ -52,7 +52,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["skew"],
 )
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
 
@@ -82,7 +81,6 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["slow_disk"],
 )
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
 
@@ -130,7 +128,6 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["fail_fsync", "start"],
 )
 async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     s: planc.Scenario,
@@ -169,7 +166,6 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["exhaust_files"],
 )
 async def test_a_leader_without_free_file_descriptors_still_serves(
     s: planc.Scenario,

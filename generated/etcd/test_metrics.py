@@ -51,7 +51,6 @@ registers = planc.workload(
     catches=["slow_election"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["crash", "of_metric"],
 )
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
 

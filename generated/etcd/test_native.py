@@ -302,7 +302,6 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     catches=["separate_clusters"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["isolate", "on_port"],
 )
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
@@ -363,7 +362,6 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["isolate", "on_port", "slow"],
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
 
@@ -406,7 +404,6 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
     catches=["separate_clusters"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash", "isolate", "on_port"],
 )
 async def test_watches_deliver_every_write_in_order_while_members_fail(
     s: planc.Scenario,

@@ -66,7 +66,6 @@ hearsay = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -105,7 +104,6 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition_one_way"],
 )
 async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     s: planc.Scenario,
@@ -149,7 +147,6 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["bridge"],
 )
 async def test_two_members_are_connected_only_through_the_third(
     s: planc.Scenario,
@@ -184,7 +181,6 @@ async def test_two_members_are_connected_only_through_the_third(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
 )
 async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,

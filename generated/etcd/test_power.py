@@ -51,7 +51,6 @@ registers = planc.workload(
     catches=["no_fsync"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["lose_unsynced", "start"],
 )
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -91,7 +90,6 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["fill_disk"],
 )
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
 

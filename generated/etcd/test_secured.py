@@ -48,7 +48,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     s: planc.Scenario,

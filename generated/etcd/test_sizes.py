@@ -52,7 +52,6 @@ registers = planc.workload(
     catches=["commits_each_write"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["slow_disk"],
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -94,7 +93,6 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     catches=["commits_each_write"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash", "slow", "slow_disk", "start"],
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,

@@ -49,7 +49,6 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:
     clusters=[jury],
     catches=["believes_the_last"],
     timeout=60.0,
-    needs=["equivocate", "lie", "replay"],
 )
 async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     s: planc.Scenario,

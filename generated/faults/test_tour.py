@@ -66,7 +66,6 @@ desks = planc.cluster(
     "node faults",
     clusters=[store],
     timeout=90.0,
-    needs=["crash", "pause", "restart", "resume", "start", "stop"],
 )
 async def test_node_faults(s: planc.Scenario) -> None:
 
@@ -128,21 +127,6 @@ async def test_node_faults(s: planc.Scenario) -> None:
     "network faults",
     clusters=[store],
     timeout=120.0,
-    needs=[
-        "bridge",
-        "corrupt",
-        "cut",
-        "drop",
-        "duplicate",
-        "flap",
-        "isolate",
-        "limit",
-        "partition",
-        "partition_one_way",
-        "refuse",
-        "reorder",
-        "slow",
-    ],
 )
 async def test_network_faults(s: planc.Scenario) -> None:
 
@@ -295,18 +279,6 @@ async def test_network_faults(s: planc.Scenario) -> None:
     "clock and disk faults",
     clusters=[store],
     timeout=120.0,
-    needs=[
-        "crash",
-        "drift",
-        "fail_fsync",
-        "fill_disk",
-        "jump",
-        "lose_unsynced",
-        "skew",
-        "slow_disk",
-        "start",
-        "throttle_cpu",
-    ],
 )
 async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
 
@@ -386,7 +358,6 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
     PLAN,
     "name resolution fails",
     clusters=[desks],
-    needs=["fail_names"],
 )
 async def test_name_resolution_fails(s: planc.Scenario) -> None:
 
@@ -445,7 +416,6 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     clusters=[store],
     timeout=60.0,
     skip_on={"local": "a node's disk is the machine's own there"},
-    needs=["crash", "flip_bits"],
 )
 async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
 

@@ -59,7 +59,6 @@ refusable_traders = planc.workload(
     covers=["ft-breaker", "ft-recovery-policy"],
     catches=["half_open_to_all"],
     timeout=60.0,
-    needs=["pause"],
 )
 async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     s: planc.Scenario,
@@ -113,7 +112,6 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     covers=["ft-recovery-policy"],
     catches=["impatient"],
     timeout=60.0,
-    needs=["crash"],
 )
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
@@ -149,7 +147,6 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     covers=["ft-recovery-policy"],
     catches=["all_at_once"],
     timeout=60.0,
-    needs=["pause"],
 )
 async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
@@ -203,7 +200,6 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     covers=["ft-recovery-policy"],
     catches=["tries_with_requests"],
     timeout=60.0,
-    needs=["pause"],
 )
 async def test_with_health_checks_a_service_returns_without_a_trial_request(
     s: planc.Scenario,

@@ -56,7 +56,6 @@ readers = planc.workload(
     covers=["ft-exhaustion"],
     catches=["counts_refused_lines"],
     timeout=30.0,
-    needs=["fill_disk"],
 )
 async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     s: planc.Scenario,
@@ -104,7 +103,6 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     covers=["ft-exhaustion"],
     catches=["unopened_is_missing"],
     timeout=40.0,
-    needs=["exhaust_files", "restart", "throttle_cpu"],
 )
 async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     s: planc.Scenario,
@@ -160,7 +158,6 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     catches=["keeps_places"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["limit_memory"],
 )
 async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
     s: planc.Scenario,

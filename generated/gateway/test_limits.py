@@ -132,7 +132,6 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     covers=["ft-cascade"],
     catches=["endless_queue"],
     timeout=60.0,
-    needs=["crash"],
 )
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:
 

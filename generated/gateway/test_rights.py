@@ -261,7 +261,6 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     covers=["sec-conditional"],
     catches=["nights_end_at_midnight"],
     timeout=20.0,
-    needs=["skew"],
     user_code=["clock:seconds_until"],
 )
 # ^

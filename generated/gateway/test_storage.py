@@ -79,7 +79,6 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     covers=["sec-at-rest"],
     catches=["unchecked_seal"],
     timeout=20.0,
-    needs=["crash", "flip_bits", "start"],
 )
 async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     s: planc.Scenario,
@@ -127,7 +126,6 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     covers=["sec-audit"],
     catches=["audit_not_synced", "refusals_unnoted"],
     timeout=60.0,
-    needs=["lose_unsynced"],
     user_code=["audits:complete"],
 )
 async def test_every_access_is_in_the_audit_log_in_order_even_after_a(

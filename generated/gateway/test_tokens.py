@@ -45,7 +45,6 @@ editors = planc.workload(
     covers=["sec-jwt"],
     catches=["never_expires"],
     timeout=20.0,
-    needs=["jump"],
 )
 async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     s: planc.Scenario,
@@ -164,7 +163,6 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
     covers=["sec-rotate"],
     catches=["drops_old_key", "keeps_old_keys"],
     timeout=60.0,
-    needs=["jump"],
 )
 async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
     s: planc.Scenario,

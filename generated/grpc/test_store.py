@@ -54,7 +54,6 @@ followed = planc.workload(
     "conditional puts are atomic, and a crash loses no write",
     clusters=[store],
     catches=["racy_compare", "no_journal"],
-    needs=["crash"],
 )
 async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     s: planc.Scenario,
@@ -108,7 +107,6 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
     "subscribers resume after a crash and a lost connection",
     clusters=[store],
     catches=["no_replay"],
-    needs=["crash", "cut"],
 )
 async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
     s: planc.Scenario,

@@ -45,7 +45,6 @@ business = planc.workload(
     clusters=[branch],
     catches=["books_lie_open", "reads_between"],
     timeout=60.0,
-    needs=["pause", "slow"],
 )
 async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
 

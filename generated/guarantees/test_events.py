@@ -51,7 +51,6 @@ watchers = planc.workload(
     clusters=[feed],
     catches=["forgets_events", "tells_twice", "newest_first"],
     timeout=60.0,
-    needs=["pause", "slow"],
     user_code=[events.watcher],
 )
 async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) -> None:

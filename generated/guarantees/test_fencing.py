@@ -54,7 +54,6 @@ writers = planc.workload(
     clusters=[house],
     catches=["resets_tokens", "takes_old_tokens"],
     timeout=60.0,
-    needs=["pause"],
 )
 async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
     s: planc.Scenario,

@@ -56,7 +56,6 @@ liking = planc.workload(
     clusters=[circle],
     catches=["last_one_is_right", "gives_up"],
     timeout=90.0,
-    needs=["partition"],
 )
 async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     s: planc.Scenario,
@@ -95,7 +94,6 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     clusters=[circle],
     catches=["adds_what_it_hears", "gives_up"],
     timeout=90.0,
-    needs=["partition"],
 )
 async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
 

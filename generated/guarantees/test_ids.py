@@ -40,7 +40,6 @@ numbering = planc.workload(
     clusters=[office],
     catches=["all_are_one", "follows_the_clock"],
     timeout=60.0,
-    needs=["jump"],
 )
 async def test_ids_are_unique_without_coordination_between_nodes(
     s: planc.Scenario,

@@ -42,7 +42,6 @@ visits = planc.workload(
     catches=["keeps_every_visit", "leaves_files_open"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["memory_growth", "open_files_growth"],
 )
 async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s: planc.Scenario,

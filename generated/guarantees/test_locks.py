@@ -44,7 +44,6 @@ doors = planc.workload(
     clusters=[house],
     catches=["looks_then_grants", "anyone_releases"],
     timeout=60.0,
-    needs=["pause", "slow"],
 )
 async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -> None:
 
@@ -78,7 +77,6 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
     clusters=[house],
     catches=["asks_the_wall_clock"],
     timeout=60.0,
-    needs=["jump"],
 )
 async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     s: planc.Scenario,

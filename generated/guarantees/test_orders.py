@@ -52,7 +52,6 @@ customers = planc.workload(
     clusters=[depot, front],
     catches=["no_outbox", "ships_twice", "stale_cache"],
     timeout=60.0,
-    needs=["crash", "partition"],
 )
 async def test_every_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,

@@ -45,7 +45,6 @@ visitors = planc.workload(
     clusters=[gate],
     catches=["looks_then_takes", "takes_anything_back"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_at_most_three_permits_are_held_under_concurrent_requests(
     s: planc.Scenario,

@@ -59,7 +59,6 @@ loosely = planc.workload(
     clusters=[serial],
     catches=["checks_nothing", "checks_only_writes", "shows_unfinished_work"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_serializable_transactions_are_strictly_serializable(
     s: planc.Scenario,

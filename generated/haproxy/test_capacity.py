@@ -90,7 +90,6 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     catches=["remembers_all"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["memory_growth"],
 )
 async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s: planc.Scenario,

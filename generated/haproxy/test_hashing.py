@@ -135,7 +135,6 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     catches=["forgets_all", "takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=["balance:most_homes", "balance:moved"],
 )
 async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -> None:
@@ -187,7 +186,6 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     catches=["forgets_all", "takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=["balance:most_homes", "balance:moved"],
 )
 async def test_by_header_only_the_keys_of_a_dead_backend_move(
@@ -241,7 +239,6 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     catches=["forgets_all", "takes_turns"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=["balance:most_homes", "balance:moved"],
 )
 async def test_by_parameter_only_the_keys_of_a_dead_backend_move(

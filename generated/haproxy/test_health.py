@@ -208,7 +208,6 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     catches=["blindfolded", "gives_up"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     s: planc.Scenario,
@@ -247,7 +246,6 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     catches=["gives_up"],
     timeout=30.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
     s: planc.Scenario,

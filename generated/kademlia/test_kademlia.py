@@ -81,7 +81,6 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     covers=["p2p-survive-30"],
     catches=["no_replicas"],
     timeout=120.0,
-    needs=["crash"],
 )
 async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
     s: planc.Scenario,

@@ -45,7 +45,6 @@ authors = planc.workload(
     covers=["p2p-reliability"],
     catches=["no_replicas"],
     timeout=120.0,
-    needs=["drop"],
 )
 async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     s: planc.Scenario,
@@ -91,7 +90,6 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     covers=["p2p-discovery"],
     catches=["hasty"],
     timeout=120.0,
-    needs=["slow"],
 )
 async def test_every_node_finds_stored_values_although_every_packet_takes(
     s: planc.Scenario,
@@ -132,7 +130,6 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     covers=["p2p-partition", "p2p-resilience"],
     catches=["joins_once"],
     timeout=120.0,
-    needs=["partition"],
 )
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:
 

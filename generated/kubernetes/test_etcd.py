@@ -69,7 +69,6 @@ local_reads = planc.workload(
     covers=["con-failover", "con-linear"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    needs=["crash"],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -102,7 +101,6 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     covers=["con-partition"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    needs=["partition"],
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -140,7 +138,6 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     covers=["con-linear"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    needs=["slow"],
 )
 async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
 
@@ -174,7 +171,6 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
     covers=["con-lifecycle"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    needs=["rollout"],
 )
 async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
 
@@ -239,7 +235,6 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
     clusters=[store],
     covers=["con-stale"],
     only_on=["kubernetes"],
-    needs=["partition"],
 )
 async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,

@@ -261,7 +261,6 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     catches=["half_made"],
     timeout=60.0,
     only_on=["local"],
-    needs=["fill_disk"],
 )
 async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     s: planc.Scenario,
@@ -399,7 +398,6 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     catches=["lets_run"],
     timeout=120.0,
     only_on=["local"],
-    needs=["memory_growth", "open_files_growth"],
 )
 async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
     s: planc.Scenario,

@@ -150,7 +150,6 @@ async def test_a_migration_causes_little_guest_downtime(
     catches=["stops_to_move"],
     timeout=60.0,
     only_on=["local"],
-    needs=["limit"],
 )
 async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     s: planc.Scenario,
@@ -204,7 +203,6 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     catches=["burns_bridges"],
     timeout=60.0,
     only_on=["local"],
-    needs=["crash", "limit"],
 )
 async def test_when_the_destination_dies_during_a_migration_the_machine(
     s: planc.Scenario,

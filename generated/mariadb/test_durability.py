@@ -43,7 +43,6 @@ traffic = planc.workload(
     clusters=[db],
     catches=["no_log_flush"],
     timeout=90.0,
-    needs=["crash"],
     user_code=[
         mariadb.counters,
         "planc_libraries.mariadb_replication:form",

@@ -22,7 +22,6 @@ mariadb = planc.library("../_planc/mariadb.py")
     "control: a semi-synchronous replica has every acknowledged write",
     covers=["con-failover"],
     timeout=120.0,
-    needs=["crash", "partition"],
     user_code=[
         mariadb.admin,
         mariadb.counters,
@@ -77,7 +76,6 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
     "an asynchronous replica loses acknowledged writes",
     covers=["con-failover"],
     timeout=120.0,
-    needs=["crash", "partition"],
     user_code=[
         mariadb.admin,
         mariadb.counters,

@@ -81,7 +81,6 @@ async def test_gets(
     covers=["mesh-api"],
     catches=["tells_too_much"],
     timeout=40.0,
-    needs=["crash"],
 )
 async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     s: planc.Scenario,
@@ -216,7 +215,6 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     covers=["mesh-agents"],
     catches=["stays_listed"],
     timeout=40.0,
-    needs=["crash", "stop"],
 )
 async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) -> None:
 

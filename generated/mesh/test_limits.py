@@ -134,7 +134,6 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     covers=["mesh-backpressure"],
     catches=["takes_everything"],
     timeout=60.0,
-    needs=["start"],
     user_code=[mesh_2.visitor],
 )
 async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(

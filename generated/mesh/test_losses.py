@@ -53,7 +53,6 @@ fewer_tasks = planc.workload(
     covers=["mesh-crash"],
     catches=["leaves_the_dead_alone", "acks_first"],
     timeout=60.0,
-    needs=["crash"],
     user_code=[mesh_2.visitor],
 )
 async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
@@ -87,7 +86,6 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
     covers=["mesh-exactly-once"],
     catches=["does_it_again"],
     timeout=60.0,
-    needs=["pause"],
     user_code=[mesh_2.visitor],
 )
 async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
@@ -132,7 +130,6 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     covers=["mesh-trim"],
     catches=["cuts_by_length"],
     timeout=60.0,
-    needs=["start", "stop"],
     user_code=[mesh_2.visitor],
 )
 async def test_tasks_wait_for_hours_until_an_agent_processes_them(
@@ -175,7 +172,6 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     covers=["mesh-redis-down"],
     catches=["forgets"],
     timeout=90.0,
-    needs=["crash", "drop"],
     user_code=[mesh_2.visitor],
 )
 async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
@@ -224,7 +220,6 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     covers=["mesh-redis-slow"],
     catches=["sends_again"],
     timeout=60.0,
-    needs=["pause", "slow"],
     user_code=[mesh_2.visitor],
 )
 async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(

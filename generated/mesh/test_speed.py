@@ -158,7 +158,6 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     catches=["keeps_everything"],
     timeout=100.0,
     only_on=["local", "docker"],
-    needs=["memory_growth"],
     user_code=[mesh_2.visitor],
 )
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:

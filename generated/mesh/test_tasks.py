@@ -42,7 +42,6 @@ tasks = planc.workload(
     covers=["mesh-task"],
     catches=["begins_with_the_next"],
     timeout=60.0,
-    needs=["start"],
 )
 async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) -> None:
 
@@ -164,7 +163,6 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     covers=["mesh-shutdown"],
     catches=["drops_its_work"],
     timeout=60.0,
-    needs=["stop"],
 )
 async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     s: planc.Scenario,

@@ -41,7 +41,6 @@ askers = planc.workload(
     covers=["mod-inference"],
     catches=["asks_once"],
     timeout=60.0,
-    needs=["crash"],
     user_code=["texts:poem"],
 )
 async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> None:
@@ -81,7 +80,6 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
     covers=["met-scrape"],
     catches=["counts_attempts"],
     timeout=60.0,
-    needs=["crash"],
     user_code=["counted:outcomes", "texts:poem"],
 )
 async def test_the_metrics_agree_with_what_the_clients_observed(

@@ -32,7 +32,6 @@ farm = planc.cluster(
     covers=["mod-sync"],
     catches=["starts_over"],
     timeout=60.0,
-    needs=["crash", "limit"],
     user_code=["texts:poem"],
 )
 async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
@@ -84,7 +83,6 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     covers=["mod-sync"],
     catches=["trusts_its_memory"],
     timeout=60.0,
-    needs=["limit", "lose_unsynced"],
     user_code=["texts:poem"],
 )
 async def test_a_replica_is_complete_again_after_a_power_loss(
@@ -143,7 +141,6 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     covers=["mod-placement"],
     catches=["blind", "counts_the_dead"],
     timeout=60.0,
-    needs=["crash"],
     user_code=["texts:poem"],
 )
 async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(

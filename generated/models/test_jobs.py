@@ -32,7 +32,6 @@ farm = planc.cluster(
     covers=["mod-workflow"],
     catches=["forgets_jobs", "does_steps_again"],
     timeout=60.0,
-    needs=["crash"],
 )
 async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     s: planc.Scenario,
@@ -93,7 +92,6 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     covers=["flow-e2e"],
     catches=["forgets_who_came", "forgets_jobs"],
     timeout=60.0,
-    needs=["crash"],
     user_code=["texts:poem"],
 )
 async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(

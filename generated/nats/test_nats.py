@@ -53,7 +53,6 @@ kiosk = planc.workload(
     catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=[nats.stream],
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
@@ -88,7 +87,6 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=[nats.stream],
 )
 async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
@@ -118,7 +116,6 @@ async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
     clusters=[bus],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=[nats.memory_stream],
 )
 async def test_an_in_memory_stream_is_lost_when_its_server_is_killed(

@@ -43,7 +43,6 @@ shop = planc.workload(
     catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["partition"],
     user_code=[nats.stream],
 )
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
@@ -78,7 +77,6 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     catches=["no_routes"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["pause"],
     user_code=[nats.stream],
 )
 async def test_the_leader_is_paused_and_resumes_after_another_is_elected(

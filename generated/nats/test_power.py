@@ -43,7 +43,6 @@ shop = planc.workload(
     catches=["lazy_sync"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["lose_unsynced"],
     user_code=[nats.stream],
 )
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:

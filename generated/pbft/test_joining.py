@@ -46,7 +46,6 @@ entries = planc.workload(
     covers=["byz-join"],
     catches=["believes_anybody"],
     timeout=60.0,
-    needs=["lie", "start"],
     user_code=[pbft.registers],
 )
 async def test_a_replica_that_joins_late_rejects_forged_decisions(
@@ -89,7 +88,6 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     covers=["byz-join"],
     catches=["easily_led", "believes_accusers"],
     timeout=60.0,
-    needs=["lie", "start"],
     user_code=[pbft.registers],
 )
 async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(

@@ -65,7 +65,6 @@ many_entries = planc.workload(
     covers=["byz-single", "byz-leader"],
     catches=["believes_the_primary"],
     timeout=60.0,
-    needs=["lie"],
     user_code=[pbft.registers],
 )
 async def test_a_primary_that_forges_client_requests_is_not_followed(
@@ -103,7 +102,6 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
     covers=["byz-single"],
     catches=["repeats"],
     timeout=60.0,
-    needs=["replay"],
     user_code=[pbft.registers],
 )
 async def test_a_request_that_the_primary_replays_is_not_executed_twice(
@@ -149,7 +147,6 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     catches=["small_quorum"],
     tags=["exclusive"],
     timeout=60.0,
-    needs=["equivocate", "lie"],
     user_code=["agreement:contradictions", pbft.registers_of_seven],
 )
 async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
@@ -189,7 +186,6 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     covers=["byz-too-many"],
     catches=["waits_for_all"],
     timeout=60.0,
-    needs=["equivocate", "partition", "partition_one_way"],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_two_equivocating_replicas_of_four_break_agreement(
@@ -241,7 +237,6 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     clusters=[ledger],
     covers=["byz-too-many"],
     timeout=60.0,
-    needs=["lie"],
     user_code=[pbft.registers],
 )
 async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
@@ -268,7 +263,6 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     covers=["byz-single", "byz-too-many"],
     catches=["small_quorum", "waits_for_all"],
     timeout=60.0,
-    needs=["equivocate", "lie", "silence"],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(

@@ -45,7 +45,6 @@ entries = planc.workload(
     covers=["byz-leader"],
     catches=["loyal"],
     timeout=60.0,
-    needs=["silence"],
     user_code=[pbft.registers],
 )
 async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> None:
@@ -73,7 +72,6 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     covers=["byz-detect", "byz-isolate"],
     catches=["small_quorum", "forgives"],
     timeout=60.0,
-    needs=["equivocate"],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
@@ -133,7 +131,6 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     covers=["byz-partition"],
     catches=["small_quorum"],
     timeout=60.0,
-    needs=["lie", "partition"],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_with_a_byzantine_replica_neither_side_of_a_partition(
@@ -182,7 +179,6 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     covers=["byz-partition"],
     catches=["starts_afresh"],
     timeout=60.0,
-    needs=["partition", "slow"],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_a_decision_that_only_the_old_primary_knows_survives_the(

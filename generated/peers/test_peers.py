@@ -76,7 +76,6 @@ parcels = planc.workload(
     covers=["p2p-direct", "p2p-ordering"],
     catches=["to_the_end", "forgets_numbers"],
     timeout=60.0,
-    needs=["cut", "partition", "slow"],
 )
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
 
@@ -176,7 +175,6 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     covers=["p2p-latency"],
     catches=["hasty"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
@@ -209,7 +207,6 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     covers=["p2p-bandwidth"],
     catches=["spells_out"],
     timeout=60.0,
-    needs=["limit"],
 )
 async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
 
@@ -256,7 +253,6 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     covers=["p2p-flapping"],
     catches=["to_the_end"],
     timeout=60.0,
-    needs=["flap"],
 )
 async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,

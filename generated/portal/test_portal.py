@@ -113,7 +113,6 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     "event streams resume after a crash",
     clusters=[site],
     catches=["ignored_event_id"],
-    needs=["crash"],
 )
 async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
 

@@ -59,7 +59,6 @@ documents = planc.workload(
     covers=["st-fsync"],
     catches=["async_commit"],
     timeout=90.0,
-    needs=["crash", "lose_unsynced"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> None:
@@ -90,7 +89,6 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     covers=["st-disk-full"],
     catches=["async_commit"],
     timeout=90.0,
-    needs=["fill_disk", "lose_unsynced"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(

@@ -65,7 +65,6 @@ hasty_traffic = planc.workload(
     covers=["con-failover"],
     catches=["local_commit"],
     timeout=90.0,
-    needs=["crash", "partition"],
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_a_synchronous_standby_has_every_acknowledged_write(
@@ -107,7 +106,6 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
     clusters=[asynchronous],
     covers=["con-failover"],
     timeout=90.0,
-    needs=["crash", "partition"],
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
 )
 async def test_an_asynchronous_standby_loses_acknowledged_writes(

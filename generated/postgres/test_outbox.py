@@ -93,7 +93,6 @@ buyers = planc.workload(
     clusters=[db],
     catches=["async_commit"],
     timeout=120.0,
-    needs=["crash"],
     user_code=[postgres.counters, postgres.lists, postgres.registers, shop],
 )
 async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> None:

@@ -71,7 +71,6 @@ numbering = planc.workload(
     clusters=[mail],
     catches=["delivers_twice"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_an_accepted_message_is_delivered_once_and_in_order(
     s: planc.Scenario,

@@ -46,7 +46,6 @@ registers = planc.workload(
     covers=["con-failover", "con-linear"],
     catches=["ack_before_quorum", "stale_read"],
     timeout=60.0,
-    needs=["crash", "partition", "slow"],
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 

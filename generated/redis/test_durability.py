@@ -78,7 +78,6 @@ relaxed_visits = planc.workload(
     clusters=[store],
     catches=["fsync_every_second"],
     timeout=40.0,
-    needs=["lose_unsynced", "start"],
 )
 async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
@@ -109,7 +108,6 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     clusters=[lax],
     covers=["st-fsync"],
     timeout=40.0,
-    needs=["lose_unsynced", "start"],
 )
 async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     s: planc.Scenario,
@@ -141,7 +139,6 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     covers=["st-disk-full"],
     timeout=40.0,
     only_on=["local", "docker"],
-    needs=["fill_disk"],
 )
 async def test_a_full_disk_refuses_writes_until_space_is_freed(
     s: planc.Scenario,
@@ -167,7 +164,6 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
     covers=["st-disk-full"],
     catches=["fsync_every_second"],
     timeout=40.0,
-    needs=["fill_disk", "start"],
 )
 async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
     s: planc.Scenario,

@@ -68,7 +68,6 @@ careful_visits = planc.workload(
     catches=["slow_detection"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
     user_code=["losses:lost"],
 )
 async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
@@ -126,7 +125,6 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     catches=["no_min_replicas"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
     user_code=["losses:lost"],
 )
 async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(

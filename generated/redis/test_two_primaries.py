@@ -68,7 +68,6 @@ careful_visits = planc.workload(
     catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
@@ -113,7 +112,6 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     catches=["no_min_replicas"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["pause", "resume"],
 )
 async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,

@@ -67,7 +67,6 @@ handed_over = planc.workload(
     covers=["ft-split-brain", "ft-heal"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
     user_code=["losses:lost", redis.replicated_sets],
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:

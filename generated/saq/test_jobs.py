@@ -61,7 +61,6 @@ submissions = planc.workload(
     "the jobs of a crashed worker run again",
     clusters=[jobs],
     catches=["rare_sweeps"],
-    needs=["crash"],
     user_code=[producer],
 )
 async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None:
@@ -84,7 +83,6 @@ async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None
     "accepted jobs survive a power cut of the broker",
     clusters=[jobs],
     catches=["fsync_every_second"],
-    needs=["lose_unsynced", "start"],
     user_code=[producer],
 )
 async def test_accepted_jobs_survive_a_power_cut_of_the_broker(

@@ -33,7 +33,6 @@ town = planc.cluster(
     catches=["hermit"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 
@@ -74,7 +73,6 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     catches=["hermit", "far_away"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     s: planc.Scenario,

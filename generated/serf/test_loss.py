@@ -33,7 +33,6 @@ town = planc.cluster(
     catches=["wrong_door", "far_away"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash", "drop"],
     user_code=["agents:declared_dead"],
 )
 async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
@@ -79,7 +78,6 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     catches=["hermit"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["drop"],
 )
 async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
 

@@ -65,7 +65,6 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     catches=["far_away", "hermit"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash"],
     user_code=["agents:declared_dead"],
 )
 async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
@@ -103,7 +102,6 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     catches=["hermit"],
     timeout=120.0,
     only_on=["local", "docker"],
-    needs=["crash", "start"],
 )
 async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> None:
 

@@ -34,7 +34,6 @@ town = planc.cluster(
     catches=["resentful", "hermit"],
     timeout=150.0,
     only_on=["local", "docker"],
-    needs=["partition"],
 )
 async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     s: planc.Scenario,

@@ -84,7 +84,6 @@ moments = planc.let(
     covers=["st-move-load"],
     catches=["moves_unlocked"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
 
@@ -282,7 +281,6 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     covers=["st-tier-lost"],
     catches=["silence_is_no"],
     timeout=60.0,
-    needs=["crash"],
 )
 async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
     s: planc.Scenario,

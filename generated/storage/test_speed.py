@@ -60,7 +60,6 @@ large = planc.workload(
     catches=["reads_all"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["crash", "pause"],
 )
 async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     s: planc.Scenario,

@@ -56,7 +56,6 @@ archive = planc.workload(
     covers=["st-partition"],
     catches=["two_will_do"],
     timeout=60.0,
-    needs=["partition"],
 )
 async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     s: planc.Scenario,
@@ -140,7 +139,6 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     covers=["st-partition"],
     catches=["asks_one"],
     timeout=60.0,
-    needs=["isolate", "partition"],
 )
 async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) -> None:
 
@@ -176,7 +174,6 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
     covers=["st-node-loss"],
     catches=["two_will_do"],
     timeout=60.0,
-    needs=["crash"],
 )
 # ^
 @planc.for_values("lost", [1, 2])
@@ -211,7 +208,6 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
     covers=["st-node-loss", "st-rereplicate"],
     catches=["never_repairs"],
     timeout=120.0,
-    needs=["crash", "start"],
 )
 async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
@@ -269,7 +265,6 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     covers=["st-rereplicate"],
     catches=["hoards"],
     timeout=60.0,
-    needs=["start"],
 )
 async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
 
@@ -308,7 +303,6 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     covers=["st-integrity"],
     catches=["trusts_disks"],
     timeout=60.0,
-    needs=["corrupt", "flip_bits"],
 )
 async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     s: planc.Scenario,

@@ -107,7 +107,6 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     clusters=[door],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["memory_growth", "open_files_of", "restart"],
 )
 async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> None:
 

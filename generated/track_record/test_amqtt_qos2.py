@@ -54,7 +54,6 @@ drain = planc.workload(
     "a partition of more than five seconds loses a message",
     clusters=[bus],
     only_on=["sim"],
-    needs=["partition_one_way", "slow"],
 )
 async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     s: planc.Scenario,
@@ -92,7 +91,6 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     "control: a shorter partition loses nothing",
     clusters=[bus],
     only_on=["sim"],
-    needs=["partition_one_way", "slow"],
 )
 async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> None:
 

@@ -103,7 +103,6 @@ upkeep_fixed = planc.workload(
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
-    needs=["crash", "slow_disk"],
 )
 async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
@@ -158,7 +157,6 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
-    needs=["crash", "slow_disk"],
 )
 async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
 
@@ -206,7 +204,6 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     clusters=[fixed],
     timeout=90.0,
     only_on=["local", "docker"],
-    needs=["crash", "slow_disk"],
 )
 async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
 

@@ -68,7 +68,6 @@ fenced_counting = planc.workload(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     s: planc.Scenario,
@@ -97,7 +96,6 @@ async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_control_a_holder_whose_writes_are_guarded_by_the_lock(
     s: planc.Scenario,

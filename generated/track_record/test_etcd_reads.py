@@ -64,7 +64,6 @@ linearizable = planc.workload(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
 )
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 
@@ -101,7 +100,6 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["partition"],
 )
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,

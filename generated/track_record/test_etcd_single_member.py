@@ -76,7 +76,6 @@ on_fixed = planc.workload(
     clusters=[wheel],
     timeout=40.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
 )
 async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     s: planc.Scenario,
@@ -114,7 +113,6 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     clusters=[debian],
     timeout=40.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
 )
 async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     s: planc.Scenario,
@@ -152,7 +150,6 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     clusters=[fixed],
     timeout=40.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
 )
 async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     s: planc.Scenario,

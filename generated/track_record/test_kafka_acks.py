@@ -24,7 +24,6 @@ kafka = planc.library("../_planc/kafka.py")
     "a partitioned leader loses the records that only it acknowledged",
     timeout=300.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=[
         "planc_libraries.kafka_status:wait_for_brokers",
         "planc_libraries.kafka_status:wait_for_replicas",
@@ -67,7 +66,6 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
     catches=["leader_only"],
     timeout=300.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=[
         "planc_libraries.kafka_status:wait_for_brokers",
         "planc_libraries.kafka_status:wait_for_replicas",

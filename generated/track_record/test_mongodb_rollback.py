@@ -35,7 +35,6 @@ inserts = planc.workload(
     "a partitioned primary loses the writes that only it acknowledged",
     timeout=300.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
 )
 async def test_a_partitioned_primary_loses_the_writes_that_only_it(
@@ -68,7 +67,6 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     catches=["primary_only"],
     timeout=300.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
 )
 async def test_control_writes_that_a_majority_acknowledged_survive(

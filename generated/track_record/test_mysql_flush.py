@@ -35,7 +35,6 @@ writes = planc.workload(
     "a crash loses the commits since the last flush",
     timeout=240.0,
     only_on=["local"],
-    needs=["crash"],
     user_code=[
         mariadb.counters,
         "planc_libraries.mariadb_replication:form",
@@ -74,7 +73,6 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
     "control: a log that is flushed at each commit loses nothing",
     timeout=240.0,
     only_on=["local"],
-    needs=["crash"],
     user_code=[
         mariadb.counters,
         "planc_libraries.mariadb_replication:form",

@@ -59,7 +59,6 @@ synced_shop = planc.workload(
     covers=["con-majority-loss"],
     timeout=60.0,
     only_on=["local"],
-    needs=["lose_unsynced"],
     user_code=[nats.stream],
 )
 async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
@@ -92,7 +91,6 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     covers=["con-majority-loss"],
     timeout=60.0,
     only_on=["local"],
-    needs=["lose_unsynced"],
     user_code=[nats.stream],
 )
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(

@@ -58,7 +58,6 @@ guarded_typing = planc.workload(
     clusters=[room],
     only_on=["sim"],
     mortal=True,
-    needs=["crash", "isolate", "slow"],
 )
 async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None:
 
@@ -92,7 +91,6 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
     "control: a server with an exception handler keeps running",
     clusters=[guarded],
     only_on=["sim"],
-    needs=["crash", "isolate", "slow"],
 )
 async def test_control_a_server_with_an_exception_handler_keeps_running(
     s: planc.Scenario,

@@ -37,7 +37,6 @@ orders = planc.workload(
     "a power cut loses messages that were published without confirms",
     timeout=600.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
 )
 async def test_a_power_cut_loses_messages_that_were_published_without(
@@ -81,7 +80,6 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     "a power cut loses confirmed messages of a classic queue",
     timeout=600.0,
     only_on=["local"],
-    needs=["lose_unsynced"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
 )
 async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
@@ -120,7 +118,6 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     catches=["no_confirms", "classic_queue"],
     timeout=600.0,
     only_on=["local"],
-    needs=["lose_unsynced", "slow_disk"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
 )
 async def test_control_a_quorum_queue_keeps_confirmed_messages(

@@ -40,7 +40,6 @@ traffic = planc.workload(
     "a new leader serves a stale value",
     clusters=[store],
     only_on=["sim"],
-    needs=["crash"],
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 

@@ -36,7 +36,6 @@ visits = planc.workload(
     clusters=[redis.shard_nodes],
     timeout=120.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=["planc_libraries.redis_cluster:form"],
 )
 async def test_a_partition_that_outlasts_the_node_timeout_loses(
@@ -74,7 +73,6 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     "control: a partition that ends before the node timeout loses nothing",
     timeout=120.0,
     only_on=["local"],
-    needs=["partition"],
     user_code=["planc_libraries.redis_cluster:form"],
 )
 async def test_control_a_partition_that_ends_before_the_node_timeout_loses(

@@ -56,7 +56,6 @@ counted = planc.workload(
     covers=["ft-split-brain"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["pause"],
 )
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
@@ -97,7 +96,6 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     covers=["ft-split-brain"],
     timeout=55.0,
     only_on=["local", "docker"],
-    needs=["pause"],
     user_code=[redis.replicated_sets],
 )
 async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(

@@ -60,7 +60,6 @@ strict_visits = planc.workload(
     clusters=[relaxed],
     timeout=40.0,
     only_on=["local"],
-    needs=["lose_unsynced", "start"],
 )
 async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     s: planc.Scenario,
@@ -85,7 +84,6 @@ async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     clusters=[strict],
     timeout=40.0,
     only_on=["local"],
-    needs=["lose_unsynced", "start"],
 )
 async def test_control_appendfsync_always_keeps_acknowledged_writes(
     s: planc.Scenario,

@@ -51,7 +51,6 @@ visitors = planc.workload(
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
-    needs=["upgrade"],
 )
 async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
 
@@ -77,7 +76,6 @@ async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
-    needs=["roll_back", "upgrade"],
 )
 async def test_a_canary_can_be_rolled_back(s: planc.Scenario) -> None:
 

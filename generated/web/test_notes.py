@@ -46,7 +46,6 @@ readers_and_writers = planc.workload(
     clusters=[replicas],
     catches=["alone_is_enough"],
     timeout=60.0,
-    needs=["isolate", "slow"],
 )
 async def test_with_one_replica_cut_off_notes_are_read_and_written(
     s: planc.Scenario,
@@ -90,7 +89,6 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     clusters=[replicas],
     catches=["no_write_back"],
     timeout=60.0,
-    needs=["slow"],
 )
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
 

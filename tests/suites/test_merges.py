@@ -84,6 +84,7 @@ EDITS = [
     ("wait 1s\n  # A", "wait 2s\n  # A"),
     ("expect n1.running", "expect not n1.running"),
     ("n1 for 1s", "n1 for 3s"),
+    ("at 1s crash", "at 1s restart"),
     ("at 5s crash", "at 5s pause"),
     ("| 1 |", "| 0 |"),
     ("| 3 |", "| 3 |\n    | 4 |"),

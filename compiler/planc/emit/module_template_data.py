@@ -13,7 +13,7 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.prerequisite_collector import needs, user_code
+from planc.emit.prerequisite_collector import evident_needs, needs, user_code
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
@@ -182,15 +182,18 @@ class _PlanModule(_Module):
         columns = [*(loop.name for loop in node.loops), *(node.cases.columns if node.cases else ())]
         parameters = {each: local.allocate(each, identifier(each)) for each in columns}
         comment = self.marks.comment(node)
-        lines = lay_out(Statement(self.decorator(node, parameters), "@", comment=comment))
-        for table in self.tables(node, parameters):
-            lines += lay_out(Statement(table, "@", comment=comment))
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
-        lines += signature(f"async def {test}", typed, "None")
-        lines += ScenarioBodyWriter(self.names, local, self.marks).body(node)
-        return Block(tuple(lines), function=True)
+        function = signature(f"async def {test}", typed, "None")
+        function += ScenarioBodyWriter(self.names, local, self.marks).body(node)
+        decorator = self.decorator(node, parameters, evident_needs("\n".join(function)))
+        lines: list[str] = []
+        for each in (decorator, *self.tables(node, parameters)):
+            lines += lay_out(Statement(each, "@", comment=comment))
+        return Block((*lines, *function), function=True)
 
-    def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Code:
+    def decorator(
+        self, node: m.Scenario, parameters: dict[str, str], evident: tuple[str, ...]
+    ) -> Code:
         title = _TitleExpressions(self.names, parameters).lower(node.title)
         arguments = [Argument(Variable("PLAN")), Argument(title)]
         for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
@@ -215,7 +218,8 @@ class _PlanModule(_Module):
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
             arguments.append(keyword("units", Dict(tuple(named))))
-        if labels := needs(self.plan, node):
+        # Two edits that each add a kind of fault would conflict in this list.
+        if (labels := needs(self.plan, node)) != evident:
             arguments.append(keyword("needs", strings(labels)))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))

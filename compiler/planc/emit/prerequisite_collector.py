@@ -4,9 +4,12 @@ can check them first.
 
 from __future__ import annotations
 
+import ast
+
 from planc import model as m
 from planc.vocabulary import MEASURES
 from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.scenario_needs import needs_among
 
 
 def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
@@ -19,6 +22,15 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
             case m.Measure(name=name) if MEASURES[name].of_nodes:
                 found[MEASURES[name].identifier] = None
     return tuple(sorted(found))
+
+
+def evident_needs(function: str) -> tuple[str, ...]:
+    """Return the needs that the runtime reads from the calls of `planc` in a test function."""
+    return needs_among(
+        node.attr
+        for node in ast.walk(ast.parse(function))
+        if isinstance(node, ast.Attribute) and getattr(node.value, "id", None) == "planc"
+    )
 
 
 def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:

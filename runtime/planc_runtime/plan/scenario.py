@@ -31,7 +31,7 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.scenario_requirements import declare_requirements
+from planc_runtime.plan.scenario_requirements import declare_requirements, evident_needs
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -230,14 +230,16 @@ def scenario(
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `needs` lists the faults and measures that the body uses, and `user_code` lists the Python
-    functions and clients that it may run. `python` is the name of `user_code` in earlier modules.
+    `needs` lists the faults and measures that the body uses, unless it calls exactly those itself.
+    `user_code` lists the Python functions and clients that it may run. `python` is the name of
+    `user_code` in earlier modules.
     """
     location = caller_location()
 
     def decorate(body: Body) -> Any:
         if needs is not None or plan.version > 1:
-            declare_requirements(body, needs or (), (*user_code, *python))
+            words = evident_needs(body) if needs is None and plan.version > 3 else needs or ()
+            declare_requirements(body, words, (*user_code, *python))
         declaration = ScenarioDeclaration(
             plan,
             title,

@@ -1,7 +1,7 @@
 """Detection of the fault kinds, measurements and user code that a scenario uses, before it runs.
 
-A generated module declares them in its decorators. For a hand-written module, or one from the first
-release, they are inferred from the bytecode of the scenario's body.
+A generated module declares them in its decorators, except for needs that are evident in the body.
+For a hand-written module, or one from the first release, all are inferred from the body's bytecode.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from planc_runtime.plan.entities import Client, StateMachine, Workload
+from planc_vocabulary.scenario_needs import needs_among
 
 _ATTRIBUTE = "planc_needs"
 
@@ -34,6 +35,12 @@ def declare_requirements(
     functions = tuple(each for each in python if isinstance(each, str))
     clients = tuple(each for each in python if isinstance(each, Client))
     setattr(body, _ATTRIBUTE, ScenarioRequirements(tuple(words), functions, clients))
+
+
+def evident_needs(body: Callable[..., Any]) -> tuple[str, ...]:
+    """Return the faults and measures that a body calls itself, and not through a named fault."""
+    codes = _codes(body.__code__, {}, set())
+    return needs_among(name for code in codes for name in _api_names(code))
 
 
 def requirements_of(body: Callable[..., Any]) -> ScenarioRequirements:
@@ -91,6 +98,8 @@ def _api_names(code: CodeType) -> Iterator[str]:
     """Yield the attributes that the code loads from `planc`, ignoring those of other objects."""
     owner = ""
     for instruction in dis.get_instructions(code):
+        if instruction.opname == "EXTENDED_ARG":
+            continue
         if owner == "planc" and isinstance(instruction.argval, str):
             yield instruction.argval
         owner = str(instruction.argval) if "GLOBAL" in instruction.opname else ""

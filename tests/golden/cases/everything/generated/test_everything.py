@@ -287,16 +287,6 @@ async def test_role_on_gets_with(
     PLAN,
     "statements",
     clusters=[store],
-    needs=[
-        "crash",
-        "partition",
-        "partition_one_way",
-        "pause",
-        "restart",
-        "resume",
-        "skew",
-        "start",
-    ],
     user_code=[everything.bank, everything.custom],
 )
 async def test_statements(s: planc.Scenario) -> None:
@@ -705,7 +695,6 @@ async def test_faults(s: planc.Scenario) -> None:
     "expectations",
     clusters=[store],
     mocks=[billing],
-    needs=["crash", "memory_growth", "of_metric", "open_files_growth", "open_files_of"],
     user_code=["checks:conserved_total", "checks:fine"],
 )
 async def test_expectations(s: planc.Scenario) -> None:
@@ -1111,7 +1100,6 @@ async def test_expectations(s: planc.Scenario) -> None:
     PLAN,
     "every kind of service and client",
     clusters=[extras],
-    needs=["flip_bits", "slow"],
     user_code=[everything.custom, "steps:do"],
 )
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
@@ -1259,7 +1247,6 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     "an outside service is slow",
     clusters=[store],
     mocks=[outside],
-    needs=["isolate", "slow"],
 )
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
 

@@ -100,7 +100,6 @@ def run_all(class_: planc.Expr) -> planc.Action:
     PLAN,
     "import os; print('x')",
     clusters=[s_],
-    needs=["crash"],
 )
 async def test_import_os_print_x(s: planc.Scenario) -> None:
 
@@ -127,7 +126,6 @@ async def test_import_os_print_x(s: planc.Scenario) -> None:
     PLAN,
     planc.text(planc.var("class_"), " in ", planc.var("def_")),
     clusters=[s_],
-    needs=["crash"],
 )
 # ^
 @planc.for_values("class_", [1, 2])

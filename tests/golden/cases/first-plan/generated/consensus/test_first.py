@@ -45,7 +45,6 @@ registers = planc.workload(
     clusters=[store],
     covers=["con-failover", "con-linear"],
     timeout=60.0,
-    needs=["crash", "partition", "slow"],
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
