@@ -58,7 +58,7 @@ def test_a_plug_in_that_is_loaded_by_name_notices_too(
 
 def test_the_module_of_a_deleted_plan_fails_and_the_other_tests_run(repository: Repository) -> None:
     repository.compile()
-    # The outer project's plan of the same name must not stand in for it.
+    # The outer project's plan of the same name must not be taken for it.
     (repository.root / NESTED / "plans/up.plan").unlink()
 
     done = repository.pytest("tests", NESTED)

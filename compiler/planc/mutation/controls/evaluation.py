@@ -35,6 +35,7 @@ def evaluate(
     pairs = () if healthy.verdict == "skipped" else tuple(_pairs(healthy, controlled, root))
     return ScenarioControls(
         plan=healthy.summary.plan,
+        source=healthy.summary.source,
         line=healthy.summary.line,
         title=healthy.summary.title + _case_suffix(healthy),
         backend=healthy.summary.backend,

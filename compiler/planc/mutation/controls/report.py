@@ -82,7 +82,7 @@ def junit_suites(results: Results) -> list[TestSuite]:
         for plan, scenarios in groupby(results.scenarios, lambda each: each.plan)
     ]
     if results.missed_gate:
-        case = TestCase("unavailable-rate", classname="gates")
+        case = TestCase("unavailable-rate", classname="gates", file="planc.yaml")
         case.add_failure_info(results.missed_gate, failure_type="gate")
         suites.append(TestSuite("controls gates", [case]))
     return suites
@@ -92,7 +92,8 @@ def _cases(scenario: ScenarioControls) -> list[TestCase]:
     cases: list[TestCase] = []
 
     def add_case(name: str) -> TestCase:
-        cases.append(TestCase(f"{scenario.title}: {name}", classname=scenario.plan))
+        title = f"{scenario.title}: {name}"
+        cases.append(TestCase(title, classname=scenario.plan, file=scenario.source))
         return cases[-1]
 
     case = add_case("healthy")

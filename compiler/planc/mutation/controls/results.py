@@ -70,6 +70,7 @@ class ScenarioControls:
     replay: str
     report: str
     pairs: tuple[Pair, ...]
+    source: str = ""
 
     @property
     def place(self) -> str:

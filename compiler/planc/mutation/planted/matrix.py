@@ -41,6 +41,7 @@ class Row:
     broken: dict[str, list[Violation]] = field(default_factory=dict)
     """The violations in all cases of the scenario, by bug."""
     covers: tuple[str, ...] = ()
+    source: str = ""
 
     @property
     def proven(self) -> list[str]:
@@ -164,7 +165,12 @@ def build(
         for scenario in plan.scenarios:
             line = f"{name}:{scenario.line}"
             rows[plan.key, scenario.test] = Row(
-                plan.key, line, scenario.title, scenario.catches, covers=scenario.covers
+                plan.key,
+                line,
+                scenario.title,
+                scenario.catches,
+                covers=scenario.covers,
+                source=plan.source,
             )
     for bug, outcomes in runs.items():
         for outcome in outcomes:

@@ -60,7 +60,7 @@ def _case(row: Row, bug: str) -> TestCase:
     violations = "\n".join(
         f"{each.concern}: {each.line}: {each.text}: {each.measured}" for each in row.caught_by(bug)
     )
-    case = TestCase(name, classname=row.plan, stdout=violations)
+    case = TestCase(name, classname=row.plan, file=row.source, stdout=violations)
     result = row.cell(bug).value if bug else row.healthy_verdict
     if result == Cell.SKIPPED or row.skipped:
         case.add_skipped_info("the backend cannot run this scenario")
