@@ -128,8 +128,9 @@ class Session:
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_configure_node(self, node: Any) -> None:
-        name = f"planc-collected-{os.urandom(8).hex()}.json"
-        node.workerinput[_COLLECTED] = os.path.join(tempfile.gettempdir(), name)
+        path = Path(tempfile.gettempdir(), f"planc-collected-{os.urandom(8).hex()}.json")
+        node.workerinput[_COLLECTED] = str(path)
+        self._config.add_cleanup(lambda: path.unlink(missing_ok=True))
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_xdist_node_collection_finished(self, node: Any) -> None:
@@ -137,12 +138,9 @@ class Session:
         path = Path(node.workerinput[_COLLECTED])
         try:
             collected, selected, count = json.loads(path.read_text(encoding="utf-8"))
-            path.unlink()
         except OSError:
             return
-        # After an error of the collection, xdist goes on with the other tests unless `-x` is given.
-        stops = getattr(self._config.pluginmanager.get_plugin("dsession"), "shouldstop", False)
-        if not self._begun and not stops:
+        if not self._begun:
             self._collected = collected
             for node_id, root, source, key, is_selected in selected:
                 self._selected[node_id, PlanInProject(Path(root), source, key)] = is_selected
