@@ -4,53 +4,72 @@
 
 import planc_runtime.api as planc
 
-PLAN = planc.plan(  # :1
+# > plan "A store in Go keeps its values across a crash" {
+PLAN = planc.plan(
     "A store in Go keeps its values across a crash",
     source="plans/counter/counter.plan",
     severity="medium",
     about="With --coverage, the report shows the lines that only the crash makes run.",
-    version=3,
+    version=4,
 )
 
 counter = planc.library("systems/counter.py")
 
-store = planc.cluster("store", planc.nodes(1, counter.counter))  # :7
+# > cluster store {
+store = planc.cluster(
+    "store",
+    planc.nodes(1, counter.counter),
+)
 
-traffic = planc.workload(  # :11
+# > workload traffic on store {
+traffic = planc.workload(
     "traffic",
     on=store,
     client=counter.numbers,
     clients=4,
     rate=100.0,
-    mix={"read": 0.6, "write": 0.4},
+    mix={
+        "read": 0.6,
+        "write": 0.4,
+    },
     keys=planc.keys(5, "uniform"),
 )
 
 
-@planc.scenario(  # :19
+# > scenario "reads see the latest write" {
+@planc.scenario(
     PLAN,
     "reads see the latest write",
     clusters=[store],
     only_on=["local", "docker"],
 )
 async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=2.0):  # :23
+
+    # > run traffic for 2s
+    async with s.run(traffic, seconds=2.0):
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :24
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))
 
 
-@planc.scenario(  # :27
+# > scenario "a crash loses no acknowledged write" {
+@planc.scenario(
     PLAN,
     "a crash loses no acknowledged write",
     clusters=[store],
     catches=["lazy_log"],
     only_on=["local", "docker"],
-    needs=["crash"],
 )
 async def test_a_crash_loses_no_acknowledged_write(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=3.0) as run:  # :31
-        run.at(  # :32
+
+    # > run traffic for 3s {
+    async with s.run(traffic, seconds=3.0) as run:
+        # > at 1s crash n1 for 500ms
+        run.at(
             1.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
-    await s.expect(planc.history().is_("linearizable"))  # :34
+
+    # > expect history is linearizable
+    await s.expect(planc.history().is_("linearizable"))

@@ -4,7 +4,8 @@
 
 import planc_runtime.api as planc
 
-counter = planc.service(  # :4
+# > service counter {
+counter = planc.service(
     "counter",
     folder="plans/counter/systems",
     command=planc.text(
@@ -24,7 +25,8 @@ counter = planc.service(  # :4
     },
 )
 
-numbers = planc.client(  # :14
+# > client numbers over http on port http {
+numbers = planc.client(
     "numbers",
     over="http",
     port="http",
