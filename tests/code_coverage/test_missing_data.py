@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.code_coverage import jacoco_installation
 from planc_runtime.code_coverage.node_folder import GO, SAVERS
 from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from support.coverage_projects import (
@@ -138,6 +139,20 @@ def test_a_missing_tool_is_named(tmp_path):
     assert status == 3, output
     assert "not measured: n1: c8" in output
     assert "npm install --save-dev c8" in output
+
+
+def test_a_jvm_with_its_own_jacoco_agent_still_starts(tmp_path):
+    root = build("java", tmp_path)
+    if (agent := jacoco_installation.find_agent()) is None:
+        pytest.skip(jacoco_installation.INSTALL)
+    command = command_of("java", root).replace("java ", f"java -javaagent:{agent} ")
+    write(root, {"plans/shop.plan": PLAN % (command, CALM), "planc.yaml": GATED})
+
+    status, output = planc(root, "run")
+
+    assert status == 3, output
+    assert "1 passed" in output
+    assert "the service's own JaCoCo agent sends the data elsewhere" in output
 
 
 def test_a_program_that_is_older_than_its_source(tmp_path):

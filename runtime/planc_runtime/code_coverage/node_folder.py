@@ -61,7 +61,7 @@ class Journal:
     is_built: bool = False
     """Whether the image was built from the project."""
     redirected: dict[str, str] = field(default_factory=dict)
-    """The variable with which the service sends a kind of data elsewhere, by subfolder."""
+    """The setting with which the service sends a kind of data elsewhere, by subfolder."""
     programs: list[Program] = field(default_factory=list)
     losses: list[Loss] = field(default_factory=list)
 

@@ -9,8 +9,9 @@ from __future__ import annotations
 import importlib.util
 import json
 import os
+import re
 import shutil
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path, PurePath
 
@@ -36,6 +37,7 @@ _DATA_VARIABLES = {
     node_folder.GCOV: ("GCOV_PREFIX", ""),
 }
 """The variable for each subfolder, and the file name that it needs."""
+_JACOCO_AGENT = re.compile(r"-javaagent:\S*jacoco")
 _NODE_HOOK = "save_on_signal.cjs"
 _CONFLICTING_VARIABLES = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG", "GCOV_PREFIX_STRIP")
 """Variables of the test process that would redirect or disturb the nodes' measurement."""
@@ -46,7 +48,7 @@ def folder_of(directory: Path, name: str) -> Path:
     return directory.absolute() / FOLDER / NODES / name
 
 
-def new_journal(launch: Launch, own: Mapping[str, str]) -> Journal:
+def new_journal(launch: Launch, argv: Sequence[str], own: Mapping[str, str]) -> Journal:
     """Describe a node. `own` are the variables that its service or its image sets."""
     container = launch.container
     build = container.build if container else None
@@ -56,8 +58,16 @@ def new_journal(launch: Launch, own: Mapping[str, str]) -> Journal:
         launch.info.name,
         [os.path.realpath(each) for each in hints if each and os.path.isabs(each)],
         is_built=build is not None,
-        redirected={part: name for part, (name, _) in _DATA_VARIABLES.items() if name in own},
+        redirected=_redirected(argv, own),
     )
+
+
+def _redirected(argv: Sequence[str], own: Mapping[str, str]) -> dict[str, str]:
+    found = {part: name for part, (name, _) in _DATA_VARIABLES.items() if name in own}
+    # A JVM does not start with two JaCoCo agents.
+    if any(_JACOCO_AGENT.search(each) for each in (*argv, *own.values())):
+        found[node_folder.JACOCO] = "JaCoCo agent"
+    return found
 
 
 def measure(env: dict[str, str], launch: Launch, directory: Path) -> None:
@@ -69,7 +79,7 @@ def measure(env: dict[str, str], launch: Launch, directory: Path) -> None:
     for name in _CONFLICTING_VARIABLES:
         env.pop(name, None)
     python_data = folder.parents[1] / f".coverage.{folder.name}"
-    env |= prepare(folder, folder, python_data, env, launch.env)
+    env |= prepare(folder, folder, python_data, env, _redirected(launch.argv or (), launch.env))
     with suppress(FileExistsError):
         (folder / PACKAGES / "coverage").symlink_to(coverage_package())
 
@@ -79,12 +89,12 @@ def prepare(
     seen_as: PurePath,
     python_data: PurePath,
     env: Mapping[str, str],
-    own: Mapping[str, str],
+    redirected: Collection[str],
 ) -> dict[str, str]:
     """Create a node's folder, and return the variables for a node that sees it under `seen_as`.
 
-    `env` is the node's whole environment. A variable that is also in `own` keeps its value, unless
-    it is a list of options. Raises CannotRun if the folder is not writable.
+    `env` is the node's whole environment. The kinds of data in `redirected` are left to the
+    service. Raises CannotRun if the folder is not writable.
     """
     settings = MeasurementSettings.of(folder.parents[1])
     try:
@@ -105,12 +115,14 @@ def prepare(
         zip(HOOK_VARIABLES, (f"{seen_as}/python.json", f"{seen_as}/{SAVERS}"), strict=True)
     )
     for part, (name, file_name) in _DATA_VARIABLES.items():
-        if name not in own:
+        if part not in redirected:
             added[name] = str(seen_as / part / file_name)
     hook_path = json.dumps(str(seen_as / _NODE_HOOK), ensure_ascii=False)
     options = {
         "NODE_OPTIONS": f"--require {hook_path}",
-        "JAVA_TOOL_OPTIONS": _jvm_options(seen_as, settings, env),
+        "JAVA_TOOL_OPTIONS": ""
+        if node_folder.JACOCO in redirected
+        else _jvm_options(seen_as, settings),
     }
     return added | {e: f"{text} {env.get(e, '')}".strip() for e, text in options.items() if text}
 
@@ -136,10 +148,9 @@ def _python_settings(
     }
 
 
-def _jvm_options(seen_as: PurePath, settings: MeasurementSettings, env: Mapping[str, str]) -> str:
-    # A JVM does not start with two JaCoCo agents, or with `=` in the path of an agent.
-    has_agent = any("-javaagent:" in each and "jacoco" in each for each in env.values())
-    if not settings.jvm_agents or has_agent or not {"=", '"'}.isdisjoint(str(seen_as)):
+def _jvm_options(seen_as: PurePath, settings: MeasurementSettings) -> str:
+    # The path of an agent cannot contain these characters.
+    if not settings.jvm_agents or not {"=", '"'}.isdisjoint(str(seen_as)):
         return ""
     jacoco, *hooks = (f"-javaagent:{seen_as / Path(each).name}" for each in settings.jvm_agents)
     data = seen_as / node_folder.JACOCO

@@ -56,7 +56,9 @@ class ContainerCoverage:
         """Return the settings of a container that is measured. `env` is its whole environment."""
         recorder = self._use(spec, launch, env)
         recorder.journal.has_image = True
-        added = node_coverage.prepare(recorder.folder, _DATA, _DATA / ".coverage", env, env)
+        added = node_coverage.prepare(
+            recorder.folder, _DATA, _DATA / ".coverage", env, recorder.journal.redirected
+        )
         added["PYTHONPATH"] = ":".join(filter(None, (str(_STARTUP), env.get("PYTHONPATH"))))
         (recorder.folder / node_coverage.PACKAGES / "coverage").mkdir(exist_ok=True)
         package = _DATA / node_coverage.PACKAGES / "coverage"
@@ -73,7 +75,7 @@ class ContainerCoverage:
             name = f"{spec.name}@{len(self._recorders) + 1}" if self._recorders else spec.name
             folder = node_coverage.folder_of(self._directory, name)
             self._recorders[spec.image] = NodeRecorder(
-                folder, node_coverage.new_journal(launch, own)
+                folder, node_coverage.new_journal(launch, spec.argv, own)
             )
         self._current = self._recorders[spec.image]
         return self._current

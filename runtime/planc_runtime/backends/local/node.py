@@ -117,7 +117,7 @@ class LocalNode:
         if launch.coverage:
             self._coverage = self._coverage or NodeRecorder(
                 node_coverage.folder_of(self._directory, place.name),
-                node_coverage.new_journal(launch, launch.env),
+                node_coverage.new_journal(launch, argv, launch.env),
             )
             self._coverage.starting(argv[0])
         try:
