@@ -125,6 +125,20 @@ def test_a_panic_is_reported_as_lost_data(tmp_path):
     assert lost in output
 
 
+@pytest.mark.parametrize(("name", "is_saved"), [("gcc", True), ("typescript", False)])
+def test_a_crash_of_a_paused_node(name, is_saved, tmp_path):
+    """The heal starts the node again, so the scenario also ends a process that has just begun."""
+    root = build(name, tmp_path)
+    scenario = CALM.replace("{ ", "{\n").replace(" }", "\npause n1\ncrash n1\n}")
+    write(root, {"plans/shop.plan": PLAN % (command_of(name, root), scenario), "planc.yaml": GATED})
+
+    status, output = planc(root, "run")
+
+    assert status == (0 if is_saved else 3), output
+    notes = re.findall(r"coverage: (?:not measured|partly lost): n1: (.*)", output)
+    assert [("must not be paused" in each) for each in notes] == ([] if is_saved else [True])
+
+
 def test_a_missing_tool_is_named(tmp_path):
     root = build("typescript", tmp_path)
     plan = PLAN % (command_of("typescript", root), CALM)

@@ -39,7 +39,12 @@ def of_node(
     """Yield what is missing, given the files that have data and the errors of the readers."""
     journal, languages = node.journal, set(map(language_of, measured))
     lost = {each.program for each in journal.losses}
-    missing = [each for each in journal.programs if each.language not in languages]
+    # An interpreter that was ended directly after its start had not loaded planc's hook yet.
+    hooked = {each.path for each in journal.programs if each.is_instrumented}
+    programs = [
+        each for each in journal.programs if each.is_instrumented or each.path not in hooked
+    ]
+    missing = [each for each in programs if each.language not in languages]
     own = [each for each in missing if _is_own(each, node, tree)]
 
     def omission(kind: OmissionKind, text: str, program: Program | None = None) -> Omission:
@@ -57,7 +62,7 @@ def of_node(
     for loss in dict.fromkeys(journal.losses):
         is_whole = loss.program in own and not errors
         kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
-        if is_whole or loss.program not in missing:
+        if is_whole or not measured or loss.program not in missing:
             yield omission(kind, _what_was_lost(loss), loss.program)
     for text in _outdated(node, tree, measured):
         yield omission(OmissionKind.OUTDATED, text)
@@ -72,7 +77,10 @@ def _is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
         return program.go_module in modules_of(tree)
     if program.language not in _COMPILED:
         # An interpreter on this host that was measured and ran no file of the project is not ours.
-        return journal.is_built if journal.has_image else not program.is_instrumented
+        has_run_nothing = program.is_instrumented and all(
+            e.program != program for e in journal.losses
+        )
+        return journal.is_built if journal.has_image else not has_run_nothing
     if program.is_instrumented:
         return True
     if journal.has_image:
@@ -112,11 +120,8 @@ def _what_was_lost(loss: Loss) -> str:
     text = f"`{posixpath.basename(program.path)}` {how} without saving the lines that ran {part}"
     if not loss.was_requested:
         return text
-    if loss.status != -signal.SIGKILL or program.language not in _COMPILED:
-        return (
-            f"{text}; it must not be paused or blocked, and must exit normally on its stop signal"
-        )
-    return f"{text}; do not strip it, and let it exit normally on its stop signal"
+    obstacle = "stripped" if program.language in _COMPILED else "blocked"
+    return f"{text}; it must not be paused or {obstacle}, and must exit on its stop signal"
 
 
 def _outdated(node: NodeFolder, tree: SourceTree, measured: Sequence[str]) -> Iterator[str]:

@@ -36,7 +36,7 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     """Save the descendants of `root` into a node's folder, before they get the signal `number`.
 
     Before SIGKILL, the processes are stopped for good, which makes this the instant of the crash.
-    A paused node runs no code at all.
+    A paused node runs none of its own code.
     """
     deadline = time.monotonic() + TIMEOUT
     is_crash = number == signal.SIGKILL
@@ -54,7 +54,9 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     found = []
     for process in processes:
         with suppress(OSError):
-            result = _save(process, folder, None if is_paused else number)
+            # A container is paused by its cgroup, which no tracer can lift.
+            is_frozen = is_paused and not procfs.is_stopped(process.pid)
+            result = _save(process, folder, None if is_frozen else number)
             if (hook := savers[process.pid]) is not None:
                 program = replace(result.program, language=hook.language, is_instrumented=True)
                 result = Saved(program, process.pid in saved)
