@@ -18,11 +18,14 @@ from support.coverage_projects import (
     PATH,
     PLAN,
     SCENARIOS,
+    SERVICES,
     TRUTH,
     build,
     command_of,
     planc,
     ran,
+    reported,
+    require_tools,
     shell,
     write,
 )
@@ -125,8 +128,8 @@ def test_a_panic_is_reported_as_lost_data(tmp_path):
     assert lost in output
 
 
-@pytest.mark.parametrize(("name", "is_saved"), [("gcc", True), ("typescript", False)])
-def test_a_crash_of_a_paused_node(name, is_saved, tmp_path):
+@pytest.mark.parametrize("name", ["gcc", "typescript"])
+def test_a_crash_of_a_paused_node(name, tmp_path):
     """The heal starts the node again, so the scenario also ends a process that has just begun."""
     root = build(name, tmp_path)
     scenario = CALM.replace("{ ", "{\n").replace(" }", "\npause n1\ncrash n1\n}")
@@ -134,9 +137,9 @@ def test_a_crash_of_a_paused_node(name, is_saved, tmp_path):
 
     status, output = planc(root, "run")
 
-    assert status == (0 if is_saved else 3), output
-    notes = re.findall(r"coverage: (?:not measured|partly lost): n1: (.*)", output)
-    assert [("must not be paused" in each) for each in notes] == ([] if is_saved else [True])
+    assert status == 0, output
+    assert not re.search("not measured|lost", output), output
+    assert ran(name, root)["plain"]
 
 
 def test_a_missing_tool_is_named(tmp_path):
@@ -174,7 +177,56 @@ def test_a_program_that_is_older_than_its_source(tmp_path):
     os.utime(root / "bin/server", (0, 0))
     write(root, {"plans/shop.plan": PLAN % (command_of("go", root), CALM), "planc.yaml": GATED})
 
-    assert "outdated: n1: `server` is older than main.go" in planc(root, "run")[1]
+    status, output = planc(root, "run")
+
+    assert status == 3, output
+    assert "outdated: n1: `server` is older than main.go" in output
+
+
+def test_a_panic_during_the_last_stop_is_reported(tmp_path):
+    root = build("go", tmp_path, "true")
+    handler = """package main
+import ("os"; "os/signal"; "syscall")
+func init() {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	go func() { panic(<-stop) }()
+}
+"""
+    plan = PLAN % (command_of("go", root), CALM)
+    write(root, {"stop.go": handler, "plans/shop.plan": plan, "planc.yaml": GATED})
+    shell(SERVICES["go"].build, root)
+
+    assert "without saving the lines that ran after its stop signal" in planc(root, "run")[1]
+
+
+BUSY = """#!/usr/bin/env node
+const fs = require("fs");
+require("net").createServer((connection) => {
+  connection.on("error", () => {});
+  connection.on("data", () => {
+    fs.writeSync(connection._handle.fd, "1\\n");
+    // This loop ends as soon as planc begins to save, so the next line would certainly run.
+    while (!fs.existsSync(`${process.env.PLANC_COVERAGE_SAVERS}/freeze`)) (() => {})();
+    for (let turn = 0; turn < 1e6; turn++) (() => {})();
+    fs.writeFileSync(`${__dirname}/../flushed`, "");
+  });
+}).listen(7000, process.argv[2]);
+"""
+
+
+def test_a_busy_script_does_not_finish_its_work_during_the_save(tmp_path):
+    require_tools("typescript")
+    scenario = CALM.replace("{ ", "{\n").replace(" }", "\ncrash n1\n}")
+    plan = PLAN % (f'command "node {tmp_path}/bin/server {{node.ip}}"', scenario)
+    write(tmp_path, {"bin/server": BUSY, "plans/shop.plan": plan, "planc.yaml": GATED})
+
+    status, output = planc(tmp_path, "run")
+
+    assert status == 0, output
+    assert "lost" not in output
+    assert reported(tmp_path)["bin/server", 6]
+    assert not (tmp_path / "flushed").exists()
 
 
 def test_workers_of_dask_are_merged(tmp_path):

@@ -29,7 +29,9 @@ from support.coverage_projects import write
 
 
 def file(hit, lines=10):
-    return FileCoverage(lines=set(range(1, lines + 1)), hit=set(range(1, hit + 1)))
+    return FileCoverage(
+        lines=set(range(1, lines + 1)), hit=set(range(1, hit + 1)), language=Language.GO
+    )
 
 
 def verdicts(coverage, required):
@@ -51,7 +53,10 @@ SCENARIOS = st.lists(
 @given(SCENARIOS)
 def test_merging_is_the_union_of_the_scenarios(tmp_path_factory, drawn):
     def scenario(plan, has_faults, ran):
-        files = {path: FileCoverage(lines=set(range(1, 7)), hit=hit) for path, hit in ran.items()}
+        files = {
+            path: FileCoverage(lines=set(range(1, 7)), hit=hit, language=Language.C)
+            for path, hit in ran.items()
+        }
         return MeasuredScenario(
             plan, "p.plan", "s", has_faults, ScenarioCoverage(root="", files=files)
         )
@@ -80,10 +85,12 @@ def test_merging_is_the_union_of_the_scenarios(tmp_path_factory, drawn):
 
 
 def test_a_block_that_v8_does_not_list_ran_with_its_line():
-    missed = FileCoverage(lines={1}, hit={1}, branches={1: {"9": False}})
-    missed.add(FileCoverage(lines={1}), Language.JAVASCRIPT)
+    missed = FileCoverage(
+        lines={1}, hit={1}, branches={1: {"9": False}}, language=Language.JAVASCRIPT
+    )
+    missed.add(FileCoverage(lines={1}))
     assert missed.branches == {1: {"9": False}}
-    missed.add(FileCoverage(lines={1}, hit={1}), Language.JAVASCRIPT)
+    missed.add(FileCoverage(lines={1}, hit={1}))
     assert missed.branches == {1: {"9": True}}
 
 
@@ -106,7 +113,7 @@ def test_each_file_counts_for_its_innermost_component():
 def test_a_misspelled_component_does_not_pass(share):
     (gate,) = code_coverage(Coverage(files={"core/a.go": file(9)}), {"cor": share})
     assert gate.verdict.label == "inconclusive"
-    assert "`cor` has no source" in gate.details[0]
+    assert "`cor` does not exist" in gate.details[0]
 
 
 def test_a_failure_explains_the_files_that_no_node_loaded():

@@ -66,16 +66,19 @@ def _share_by_component(value: Any) -> float | dict[str, float] | None:
     if not value:
         raise ValueError("is empty; write a percentage, or one for each folder: `src/core: 90%`")
     shares: dict[str, float] = {}
+    errors = []
     for name, share in value.items():
         folder = posixpath.normpath(str(name).replace("\\", "/"))
         if folder.startswith("/") or "*" in folder:
-            raise ValueError(f"`{name}` is not a relative folder; write `.` for all other files")
-        if folder in shares:
-            raise ValueError(f"`{folder}` appears twice; keep only one")
+            errors.append(f"`{name}` is not a relative folder; write `.` for all other files")
+        elif folder in shares:
+            errors.append(f"`{folder}` appears twice; keep only one")
         try:
             shares[folder] = parse_share(share)
         except ValueError as error:
-            raise ValueError(f"for `{name}`, {error}") from None
+            errors.append(f"for `{name}`, {error}")
+    if errors:
+        raise ValueError(". Also, ".join(errors))
     return shares
 
 

@@ -7,12 +7,12 @@ pass. The source of a language that no node measured is not in the figure, so th
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 
 from planc.gates.threshold_checks import at_least, gate
 from planc_runtime.results.coverage_totals import REST, Coverage
 from planc_runtime.results.percentages import percent
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
-from planc_vocabulary.source_languages import language_of
 
 _NAME = "code coverage"
 _WORST = 5
@@ -28,13 +28,16 @@ def code_coverage(coverage: Coverage, required: float | Mapping[str, float]) -> 
             continue
         result = _evaluate(f"{_NAME}, {'other files' if name == REST else name}", part, share)
         if coverage.files and not part.files and not part.unmeasured:
-            result.details = [
-                f"`{name}` has no source in a language that a node ran; name a folder or a file "
-                f"relative to planc.yaml, or `{REST}` for all other files"
-            ]
+            result.details = [f"`{name}` {_why_empty(coverage.root / name)}"]
         result.component = name
         gates.append(result)
     return gates
+
+
+def _why_empty(component: Path) -> str:
+    if component.exists():
+        return "has no line that counts; tests and languages that no node ran are left out"
+    return f"does not exist; name it relative to planc.yaml, or write `{REST}` for all other files"
 
 
 def _evaluate(name: str, coverage: Coverage, share: float) -> Gate:
@@ -44,9 +47,12 @@ def _evaluate(name: str, coverage: Coverage, share: float) -> Gate:
     if verdict is GateVerdict.PASSED and not share and (lines.total or coverage.unmeasured):
         return gate(name, verdict, measured, required)
     incomplete = {each.own_language for each in coverage.omissions} - {None}
-    may_be_higher = not incomplete.isdisjoint(map(language_of, coverage.files))
+    may_be_higher = not incomplete.isdisjoint(each.language for each in coverage.files.values())
     if not lines.total or coverage.unmeasured or (verdict is GateVerdict.FAILED and may_be_higher):
         measured += ", but a node was not measured" if lines.total else ""
+        return gate(name, GateVerdict.INCONCLUSIVE, measured, required, coverage.notes)
+    if any(path in coverage.files for each in coverage.omissions for path in each.paths):
+        measured += ", but a program is older than its source"
         return gate(name, GateVerdict.INCONCLUSIVE, measured, required, coverage.notes)
     causes = _causes(coverage) if verdict is GateVerdict.FAILED else ()
     return gate(name, verdict, measured, required, causes)
@@ -56,8 +62,8 @@ def _causes(coverage: Coverage) -> Iterator[str]:
     files = coverage.files
     if unloaded := sum(len(files[path].lines) for path in coverage.unloaded):
         yield (
-            f"{unloaded:,} lines are in files that no node loaded; they count, "
-            "which corrects the figure of planc 0.5 and earlier"
+            f"{unloaded:,} lines are in files that no node loaded; earlier releases "
+            "left them out, so the lower figure is a corrected result"
         )
     incomplete = [path for path, file in files.items() if file.hit != file.lines]
     incomplete.sort(key=lambda path: len(files[path].hit) - len(files[path].lines))

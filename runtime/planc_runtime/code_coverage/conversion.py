@@ -6,8 +6,9 @@ It runs at the end of the scenario and on its host, where the programs and their
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from types import ModuleType
 
 from planc_runtime.code_coverage import omissions
 from planc_runtime.code_coverage.node_folder import IMAGE_FILES, Journal, NodeFolder, node_folders
@@ -16,9 +17,11 @@ from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage, ScenarioCoverage
 from planc_vocabulary.git_blob_hashes import blob_hash
-from planc_vocabulary.source_languages import language_of
+from planc_vocabulary.source_languages import Language, language_of
 
 _READERS = (python, go, v8, jacoco, llvm, gcov)
+_SCRIPTS = {python: Language.PYTHON, v8: Language.JAVASCRIPT}
+"""The language of a file without a suffix, by the reader that reports it."""
 
 
 def needed_files(node: NodeFolder) -> list[str]:
@@ -32,7 +35,7 @@ def convert(scenario: Path, tree: SourceTree, service_folders: Sequence[str]) ->
     folder = scenario.absolute() / FOLDER
     nodes = node_folders(folder)
     for node in nodes:
-        _add(record, node, tree, [each.read(node, tree) for each in _READERS])
+        _add(record, node, tree, {each: each.read(node, tree) for each in _READERS})
         shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
     if not nodes:
         _add_unattributed(record, folder, tree)
@@ -43,25 +46,26 @@ def _add_unattributed(record: ScenarioCoverage, folder: Path, tree: SourceTree) 
     """Read data that belongs to no single node: that of a simulation, or of an earlier release."""
     everything = NodeFolder(folder, Journal(""))
     files = everything.data_files(".coverage.*")
-    _add(record, everything, tree, [python.read_files(files, everything, tree)])
-    _add(record, everything, tree, [go.read(everything, tree)])
+    _add(record, everything, tree, {python: python.read_files(files, everything, tree)})
+    _add(record, everything, tree, {go: go.read(everything, tree)})
 
 
 def _add(
     record: ScenarioCoverage,
     node: NodeFolder,
     tree: SourceTree,
-    readings: Iterable[Iterator[tuple[str, FileCoverage]]],
+    readings: Mapping[ModuleType, Iterator[tuple[str, FileCoverage]]],
 ) -> None:
-    paths, errors = [], []
-    for reading in readings:
+    paths, errors = {}, []
+    for reader, reading in readings.items():
         try:
             for path, found in reading:
-                if (language := language_of(path)) is not None:
-                    paths.append(path)
+                language = language_of(path) if Path(path).suffix else _SCRIPTS.get(reader)
+                if language is not None:
+                    paths[path] = found.language = language
                     if path not in record.files:
                         record.files[path] = FileCoverage(blob=blob_hash(tree.data(path)))
-                    record.files[path].add(found, language)
+                    record.files[path].add(found)
         except Unreadable as error:
             errors.append(str(error))
         except (OSError, ValueError, KeyError, SyntaxError) as error:

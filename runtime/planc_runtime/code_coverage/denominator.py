@@ -26,7 +26,7 @@ from planc_runtime.results.scenario_coverage import (
 )
 from planc_vocabulary.git_blob_hashes import blob_hash
 from planc_vocabulary.module_header import generated_from
-from planc_vocabulary.source_languages import Language, language_of
+from planc_vocabulary.source_languages import Language
 
 _TEST_FOLDERS = frozenset({"test", "tests", "testdata", "__tests__", "__mocks__", "testFixtures"})
 _AUXILIARY_FOLDERS = frozenset({"docs", "doc", "examples", "benches", "benchmarks"})
@@ -54,14 +54,14 @@ def find_denominator(
 ) -> Denominator:
     """Return the files that count for a run. `plans` are the paths of its plans."""
     selection, found = _Selection(tree, records, plans), Denominator()
-    measured = {language_of(path) for record in records for path in record.files}
+    measured = {file.language for record in records for file in record.files.values()}
     own = {each.own_language for record in records for each in record.omissions}
     for language in (each for each in Language if each in measured | own):
         loaded = [
             (path, file)
             for record in records
             for path, file in record.files.items()
-            if language_of(path) is language
+            if file.language is language
         ]
         try:
             paths = selection.of(language, {path for path, _ in loaded})
@@ -80,7 +80,7 @@ def find_denominator(
             found.unmeasured.update(set(tree.files_in(language)) - found.files.keys())
         else:
             for path, file in unloaded.items():
-                file.blob = blob_hash(tree.data(path))
+                file.blob, file.language = blob_hash(tree.data(path)), language
             found.files |= unloaded
             found.unloaded.update(unloaded)
     found.files = {path: file for path, file in sorted(found.files.items()) if file.lines}
@@ -91,7 +91,7 @@ def find_denominator(
 def _add_loaded(found: Denominator, loaded: Iterable[tuple[str, FileCoverage]]) -> None:
     for path, file in loaded:
         if path not in found.files:
-            found.files[path] = FileCoverage(blob=file.blob)
+            found.files[path] = FileCoverage(blob=file.blob, language=file.language)
         found.files[path].lines |= file.lines
         for line, branches in file.branches.items():
             found.files[path].branches.setdefault(line, {}).update(dict.fromkeys(branches, False))

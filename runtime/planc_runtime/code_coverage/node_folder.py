@@ -20,7 +20,7 @@ NODES = "nodes"
 GO, V8, JACOCO, LLVM, GCOV = "go", "v8", "jacoco", "llvm", "gcov"
 """The subfolders for each kind of data. Python's data files are named `.coverage.*`."""
 SAVERS = "savers"
-"""The subfolder in which processes announce that they save their data on a signal."""
+"""The subfolder in which processes announce that they save their data on request."""
 IMAGE_FILES = "image"
 """The subfolder for copies of the files of a container that are needed to read the data."""
 _JOURNAL = "journal.json"
@@ -50,6 +50,8 @@ class Loss:
     """The exit status of the node, or the negated number of a signal."""
     was_requested: bool
     """False if the node exited by itself."""
+    is_shutdown: bool = False
+    """True if planc saved the data before its stop signal, so only the shutdown is missing."""
 
 
 @dataclass
@@ -63,6 +65,8 @@ class Journal:
     redirected: dict[str, str] = field(default_factory=dict)
     """The setting with which the service sends a kind of data elsewhere, by subfolder."""
     programs: list[Program] = field(default_factory=list)
+    interrupted: list[Program] = field(default_factory=list)
+    """The programs whose data was saved while they were running."""
     losses: list[Loss] = field(default_factory=list)
 
     def write(self, folder: Path) -> None:
@@ -75,7 +79,8 @@ class Journal:
             stored = json.loads((folder / _JOURNAL).read_text(encoding="utf-8"))
         except (OSError, ValueError):
             return None
-        stored["programs"] = list(map(_program, stored["programs"]))
+        for name in ("programs", "interrupted"):
+            stored[name] = list(map(_program, stored[name]))
         stored["losses"] = [
             Loss(**{**each, "program": _program(each["program"])}) for each in stored["losses"]
         ]

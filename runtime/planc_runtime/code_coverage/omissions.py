@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import signal
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -13,7 +13,7 @@ from planc_runtime.code_coverage.node_folder import Loss, NodeFolder, Program
 from planc_runtime.code_coverage.readers.go import modules_of
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.scenario_coverage import Omission, OmissionKind
-from planc_vocabulary.source_languages import Language, language_of
+from planc_vocabulary.source_languages import Language
 
 _BUILD_FLAGS = {
     Language.GO: "build it with `go build -cover`",
@@ -30,14 +30,18 @@ _DATA_FOLDERS = {
     Language.RUST: (node_folder.LLVM,),
     Language.C: (node_folder.LLVM, node_folder.GCOV),
 }
+_INTERRUPTED = (
+    "LLVM assumes that calls return, so the rest of each function that was running at a crash or a "
+    "stop may count; a program that exits on its stop signal limits this to crashes"
+)
 _SYSTEM_FOLDERS = ("/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/", "/lib/", "/usr/lib/")
 
 
 def of_node(
-    node: NodeFolder, tree: SourceTree, measured: Sequence[str], errors: Sequence[str]
+    node: NodeFolder, tree: SourceTree, measured: Mapping[str, Language], errors: Sequence[str]
 ) -> Iterator[Omission]:
     """Yield what is missing, given the files that have data and the errors of the readers."""
-    journal, languages = node.journal, set(map(language_of, measured))
+    journal, languages = node.journal, set(measured.values())
     lost = {each.program for each in journal.losses}
     # An interpreter that was ended directly after its start had not loaded planc's hook yet.
     hooked = {each.path for each in journal.programs if each.is_instrumented}
@@ -64,8 +68,10 @@ def of_node(
         kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
         if is_whole or not measured or loss.program not in missing:
             yield omission(kind, _what_was_lost(loss), loss.program)
-    for text in _outdated(node, tree, measured):
-        yield omission(OmissionKind.OUTDATED, text)
+    yield from _outdated(node, tree, measured)
+    for program in journal.interrupted:
+        if program.profiled_objects and program.language in languages:
+            yield omission(OmissionKind.APPROXIMATE, _INTERRUPTED)
 
 
 def _is_own(program: Program, node: NodeFolder, tree: SourceTree) -> bool:
@@ -117,22 +123,25 @@ def _what_was_lost(loss: Loss) -> str:
     with suppress(ValueError):
         how = f"was ended by {signal.Signals(-loss.status).name}"
     part = "in its last second" if program.language is Language.PYTHON else "since it started"
+    part = "after its stop signal" if loss.is_shutdown else part
     text = f"`{posixpath.basename(program.path)}` {how} without saving the lines that ran {part}"
-    if not loss.was_requested:
+    if not loss.was_requested or loss.is_shutdown:
         return text
     obstacle = "stripped" if program.language in _COMPILED else "blocked"
     return f"{text}; it must not be paused or {obstacle}, and must exit on its stop signal"
 
 
-def _outdated(node: NodeFolder, tree: SourceTree, measured: Sequence[str]) -> Iterator[str]:
+def _outdated(
+    node: NodeFolder, tree: SourceTree, measured: Mapping[str, Language]
+) -> Iterator[Omission]:
     """Compilers do not record the version of the source, so only the times can be compared."""
     for program in () if node.journal.has_image else node.journal.programs:
         if program.language in _COMPILED and program.is_instrumented:
             with suppress(OSError):
                 built = Path(program.path).stat().st_mtime
-                sources = (each for each in measured if language_of(each) is program.language)
-                if newer := next(
-                    (e for e in sources if (tree.root / e).stat().st_mtime > built), 0
-                ):
+                sources = (path for path in measured if measured[path] is program.language)
+                if newer := [e for e in sources if (tree.root / e).stat().st_mtime > built]:
                     name = posixpath.basename(program.path)
-                    yield f"`{name}` is older than {newer}, so lines may be wrong; build it again"
+                    text = f"`{name}` is older than {newer[0]}; build it again"
+                    kind = OmissionKind.OUTDATED
+                    yield Omission(kind=kind, node=node.journal.node, text=text, paths=newer)

@@ -9,7 +9,6 @@ from planc_runtime.code_coverage.denominator import Denominator, find_denominato
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.scenario_coverage import FileCoverage, ScenarioCoverage
-from planc_vocabulary.source_languages import Language, language_of
 
 
 @dataclass(frozen=True)
@@ -49,8 +48,8 @@ def _combine(
             if file.hit and path in files:
                 if files[path] is denominator.files[path]:
                     files[path] = FileCoverage()
-                    files[path].add(denominator.files[path], _language(path))
-                files[path].add(file, _language(path))
+                    files[path].add(denominator.files[path])
+                files[path].add(file)
     own = None
     if fault_only is not None:
         shared = (
@@ -66,12 +65,6 @@ def _combine(
         own,
         [*omissions, *denominator.omissions],
     )
-
-
-def _language(path: str) -> Language:
-    found = language_of(path)
-    assert found is not None, "the denominator has only source files"
-    return found
 
 
 def _only_with_faults(scenarios: Sequence[MeasuredScenario]) -> dict[str, set[int]] | None:

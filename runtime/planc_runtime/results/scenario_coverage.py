@@ -29,13 +29,16 @@ class FileCoverage(Record):
     hit: set[int] = Field(default_factory=set)
     branches: dict[int, dict[str, bool]] = Field(default_factory=dict)
     """Whether each branch of a line was taken. Its name is the same in every measurement."""
+    language: Language | None = None
+    """A script without a suffix shows its language only by being run."""
     blob: str = ""
     """The git blob id of the file at the time of the measurement."""
 
-    def add(self, other: FileCoverage, language: Language) -> None:
+    def add(self, other: FileCoverage) -> None:
         """Merge another measurement of the same file."""
         # V8 lists a block only if it ran a different number of times than the code around it.
-        implied = language is Language.JAVASCRIPT
+        self.language = self.language or other.language
+        implied = self.language is Language.JAVASCRIPT
         for line in self.branches.keys() | other.branches.keys():
             own, added = self.branches.get(line, {}), other.branches.get(line, {})
             self.branches[line] = {
@@ -52,6 +55,7 @@ class OmissionKind(StrEnum):
     NOT_MEASURED = "not measured"
     LOST = "partly lost"
     OUTDATED = "outdated"
+    APPROXIMATE = "approximate"
 
 
 class Omission(Record):
@@ -63,6 +67,8 @@ class Omission(Record):
     """The cause and its remedy."""
     own_language: Language | None = None
     """The language of the node's program, if that is built from the project's source."""
+    paths: list[str] = Field(default_factory=list)
+    """The files whose data is invalid."""
 
 
 class ScenarioCoverage(Record):

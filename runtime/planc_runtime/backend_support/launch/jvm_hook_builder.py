@@ -12,7 +12,7 @@ from planc_runtime.backend_support.launch.node_coverage import STARTUP
 from planc_vocabulary.git_blob_hashes import blob_hash
 from planc_vocabulary.program_lookup import on_path
 
-_CLASS = "PlancSaveOnSignal"
+_CLASS = "PlancSaveOnRequest"
 _TIMEOUT = 120.0
 
 
@@ -29,7 +29,6 @@ def build_hook(cache: Path) -> Path | None:
 def _build(javac: Path, source: Path, jar: Path) -> None:
     jar.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=jar.parent) as scratch:
-        # `--release` would hide sun.misc.Signal.
         command = [str(javac), "-source", "8", "-target", "8", "-d", scratch, str(source)]
         subprocess.run(command, check=True, capture_output=True, timeout=_TIMEOUT)
         with zipfile.ZipFile(Path(scratch, jar.name), "w") as archive:

@@ -38,7 +38,7 @@ _DATA_VARIABLES = {
 }
 """The variable for each subfolder, and the file name that it needs."""
 _JACOCO_AGENT = re.compile(r"-javaagent:\S*jacoco")
-_NODE_HOOK = "save_on_signal.cjs"
+_NODE_HOOK = "save_on_request.cjs"
 _CONFLICTING_VARIABLES = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG", "GCOV_PREFIX_STRIP")
 """Variables of the test process that would redirect or disturb the nodes' measurement."""
 

@@ -86,7 +86,7 @@ class ContainerCoverage:
             folder, number = self._current.folder.resolve(), int(signal.Signals[signal_name])
             with suppress(CannotRun, OSError):
                 call = (save_processes, tree_root(pid), folder, number, is_paused)
-                self._current.saved(await self._access.in_thread(*call))
+                self._current.saved(await self._access.in_thread(*call), number)
 
     def ended(self, status: int) -> None:
         if self._current is not None:

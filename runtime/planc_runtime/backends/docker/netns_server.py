@@ -22,6 +22,7 @@ from typing import Any
 
 from planc_runtime.backends.docker import host_command_server, node_disk
 from planc_runtime.backends.docker.launcher_server import ContainerInjectors, tree_root
+from planc_runtime.linux.coverage_snapshot import snapshot  # noqa: F401 (a crash must not wait for it)
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.injector import State

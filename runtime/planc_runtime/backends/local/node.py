@@ -20,6 +20,7 @@ from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPoli
 from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
 from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
+from planc_runtime.linux.process import process_tree_signals
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
 
 COVERAGE_TIMEOUT = 2.0
@@ -173,8 +174,11 @@ class LocalNode:
         if self._coverage is not None:
             root, folder = incarnation.started.result().node_supervisor, self._coverage.folder
             is_paused = bool(self.pauses)
+            if number == signal.SIGKILL:
+                # Finding the processes takes milliseconds, in which the node must not work on.
+                process_tree_signals.send_group(self._pid(), signal.SIGSTOP)
             self._coverage.saved(
-                await asyncio.to_thread(save_processes, root, folder, number, is_paused)
+                await asyncio.to_thread(save_processes, root, folder, number, is_paused), number
             )
 
     def _record_end(self, ended: asyncio.Future[Exit]) -> None:

@@ -2,7 +2,7 @@
 
 | program | how its counters are saved |
 | --- | --- |
-| Python, Node.js, JVM | A hook that planc has loaded saves them on a signal (`signalled_savers`). |
+| Python, Node.js, JVM | A hook that planc has loaded saves them on request (`hooks`). |
 | Go | They are copied from the process's memory into Go's own format (`go_counters`). |
 | Rust, C, C++ | The process is made to call its own function for that (`remote_call`). |
 

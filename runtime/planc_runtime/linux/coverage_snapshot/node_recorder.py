@@ -23,6 +23,7 @@ class NodeRecorder:
         self.folder = folder
         self.journal = journal
         self._first: Program | None = None
+        self._is_crash = False
         self._snapshot: Sequence[Saved] | None = None
 
     def starting(self, program: str) -> None:
@@ -35,8 +36,9 @@ class NodeRecorder:
         self._snapshot = None
         self._write()
 
-    def saved(self, snapshot: Sequence[Saved]) -> None:
-        self._snapshot = snapshot
+    def saved(self, snapshot: Sequence[Saved], number: int) -> None:
+        """Take the result of the save that precedes a signal."""
+        self._snapshot, self._is_crash = snapshot, number == signal.SIGKILL
 
     def ended(self, status: int) -> None:
         """Record the programs of the incarnation, and those that could not save their data."""
@@ -47,6 +49,8 @@ class NodeRecorder:
         for each in self._snapshot or unseen:
             if each.program not in self.journal.programs:
                 self.journal.programs.append(each.program)
+            if each.is_saved and each.program not in self.journal.interrupted:
+                self.journal.interrupted.append(each.program)
             if each.go_counters is not None:
                 _remove_if_replaced(each.go_counters)
             # Whether an interpreter is measured shows only in a snapshot.
@@ -55,6 +59,8 @@ class NodeRecorder:
             )
             if is_measured and not each.is_saved and _loses_data(each.program, status):
                 self.journal.losses.append(Loss(each.program, status, bool(self._snapshot)))
+            elif each.is_saved and not self._is_crash and _cuts_shutdown(each.program, status):
+                self.journal.losses.append(Loss(each.program, status, True, is_shutdown=True))
         self._first = None
         self._write()
 
@@ -69,6 +75,10 @@ def _loses_data(program: Program, status: int) -> bool:
         return True
     saves_on_signal = program.language in (Language.PYTHON, Language.JAVA)
     return status < 0 and not (saves_on_signal and status == -signal.SIGTERM)
+
+
+def _cuts_shutdown(program: Program, status: int) -> bool:
+    return status == -signal.SIGKILL or (program.language is Language.GO and status == _GO_PANIC)
 
 
 def _remove_if_replaced(copy: Path) -> None:

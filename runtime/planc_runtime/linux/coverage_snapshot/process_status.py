@@ -33,6 +33,11 @@ class ProcessStatus:
         inner = int(fields.get("NSpid", str(pid)).split()[-1])
         return ProcessStatus(pid, inner, caught, blocked | ignored)
 
+    def thread_ids(self) -> dict[int, int]:
+        """Return the id of each thread by the id that the process sees. Raises OSError."""
+        threads = (ProcessStatus.read(int(each)) for each in os.listdir(f"/proc/{self.pid}/task"))
+        return {each.inner_pid: each.pid for each in threads if each is not None}
+
     def catches(self, number: int) -> bool:
         return bool(self.caught >> number - 1 & 1)
 

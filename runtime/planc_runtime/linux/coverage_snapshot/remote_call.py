@@ -6,27 +6,22 @@ The function returns to address 0. The resulting fault ends the call, and the pr
 from __future__ import annotations
 
 import ctypes
-import os
 import platform
 import signal
-import threading
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 
+from planc_runtime.linux.coverage_snapshot import tracing
 from planc_runtime.linux.process import libc
 
 IS_SUPPORTED = platform.machine() == "x86_64"
 
-_CONTINUE, _GET_REGISTERS, _SET_REGISTERS = 7, 12, 13
-_SEIZE, _INTERRUPT = 0x4206, 0x4207
-_ALL_CHILDREN = 0x40000000
+_GET_REGISTERS, _SET_REGISTERS = 12, 13
 _Registers = ctypes.c_uint64 * 27
 _SYSTEM_CALL, _INSTRUCTION, _STACK = 15, 16, 19
 """Positions in the kernel's `user_regs_struct`."""
 _NO_SYSTEM_CALL = 2**64 - 1
 _RED_ZONE = 256
-_POLL_INTERVAL = 0.001
 
 
 def call(pid: int, functions: Sequence[int], deadline: float, *, only_if_waiting: bool) -> bool:
@@ -34,25 +29,15 @@ def call(pid: int, functions: Sequence[int], deadline: float, *, only_if_waiting
 
     With `only_if_waiting`, the thread must be in a system call, where a call cannot disturb it.
     """
-    succeeded: list[bool] = []
-
-    def trace() -> None:
-        with suppress(OSError):
-            libc.ptrace(_SEIZE, pid)
-            succeeded.append(_call_traced(pid, functions, deadline, only_if_waiting))
-
-    # The kernel detaches a process when its tracer's thread ends, whatever state it is in.
-    thread = threading.Thread(target=trace, name="planc coverage")
-    thread.start()
-    thread.join()
-    return any(succeeded)
+    return tracing.as_tracer(lambda: _call_traced(pid, functions, deadline, only_if_waiting))
 
 
 def _call_traced(pid: int, functions: Sequence[int], deadline: float, only_waiting: bool) -> bool:
+    tracing.attach(pid)
     saved = _interrupt(pid, deadline)
     while only_waiting and saved[_SYSTEM_CALL] == _NO_SYSTEM_CALL:
-        libc.ptrace(_CONTINUE, pid)
-        time.sleep(_POLL_INTERVAL)
+        tracing.resume(pid)
+        time.sleep(tracing.POLL_INTERVAL)
         saved = _interrupt(pid, deadline)
     try:
         for function in functions:
@@ -76,9 +61,9 @@ def _run(pid: int, function: int, saved: ctypes.Array[ctypes.c_uint64], deadline
         memory.seek(registers[_STACK])
         memory.write(bytes(8))
     libc.ptrace(_SET_REGISTERS, pid, ctypes.addressof(registers))
-    libc.ptrace(_CONTINUE, pid)
+    tracing.resume(pid)
     while _wait(pid, deadline) != signal.SIGSEGV:
-        libc.ptrace(_CONTINUE, pid)
+        tracing.resume(pid)
     if _registers(pid)[_INSTRUCTION]:
         raise OSError("the function has crashed")
 
@@ -86,7 +71,7 @@ def _run(pid: int, function: int, saved: ctypes.Array[ctypes.c_uint64], deadline
 def _interrupt(pid: int, deadline: float) -> ctypes.Array[ctypes.c_uint64]:
     if time.monotonic() > deadline:
         raise TimeoutError
-    libc.ptrace(_INTERRUPT, pid)
+    tracing.interrupt(pid)
     _wait(pid, deadline + 1)
     return _registers(pid)
 
@@ -99,11 +84,8 @@ def _registers(pid: int) -> ctypes.Array[ctypes.c_uint64]:
 
 def _wait(pid: int, deadline: float) -> int:
     """Wait until the traced thread stops, and return the signal that stopped it."""
-    while time.monotonic() < deadline:
-        reported, status = os.waitpid(pid, os.WNOHANG | _ALL_CHILDREN)
-        if reported and os.WIFSTOPPED(status):
-            return os.WSTOPSIG(status)
-        if reported:
-            raise ProcessLookupError
-        time.sleep(_POLL_INTERVAL)
-    raise TimeoutError
+    while (number := tracing.poll(pid)) is None:
+        if time.monotonic() > deadline:
+            raise TimeoutError
+        time.sleep(tracing.POLL_INTERVAL)
+    return number

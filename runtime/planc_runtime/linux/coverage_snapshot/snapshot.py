@@ -6,15 +6,22 @@ import os
 import signal
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import compress
 from pathlib import Path
 
 from planc_runtime.code_coverage.node_folder import GO, SAVERS, Program
-from planc_runtime.linux.coverage_snapshot import go_counters, program_inspection, remote_call
+from planc_runtime.linux.coverage_snapshot import (
+    go_counters,
+    program_inspection,
+    remote_call,
+    tracing,
+)
 from planc_runtime.linux.coverage_snapshot.elf_file import open_elf
+from planc_runtime.linux.coverage_snapshot.hooks import FREEZE, Hook
 from planc_runtime.linux.coverage_snapshot.process_status import ProcessStatus
-from planc_runtime.linux.coverage_snapshot.signalled_savers import FREEZE, Saver, wait_for
 from planc_runtime.linux.process import process_tree_signals, procfs
 from planc_vocabulary.source_languages import Language
 
@@ -36,32 +43,48 @@ def save_processes(root: int, folder: Path, number: int, is_paused: bool) -> lis
     """Save the descendants of `root` into a node's folder, before they get the signal `number`.
 
     Before SIGKILL, the processes are stopped for good, which makes this the instant of the crash.
-    A paused node runs none of its own code.
     """
-    deadline = time.monotonic() + TIMEOUT
     is_crash = number == signal.SIGKILL
-    processes = [e for each in procfs.descendants(root) if (e := ProcessStatus.read(each.pid))]
-    savers = {each.pid: Saver.find(each, folder / SAVERS) for each in processes}
-    asked = [] if is_paused else list(filter(None, savers.values()))
+    pids = [each.pid for each in procfs.descendants(root)]
     if is_crash:
-        with suppress(OSError):
-            (folder / SAVERS / FREEZE).touch()
-        for pid in (pid for pid, saver in savers.items() if saver is None):
-            process_tree_signals.send(pid, signal.SIGSTOP)
-    for saver in asked:
-        saver.request()
-    saved = wait_for(asked, deadline, freeze=is_crash)
+        _stop(pids, folder / SAVERS, is_paused)
+    processes = list(filter(None, map(ProcessStatus.read, pids)))
+    # A container is paused by its cgroup, which no tracer can lift.
+    can_run = {pid for pid in pids if not is_paused or (is_crash and procfs.is_stopped(pid))}
+    hooks = {each.pid: Hook.find(each, folder / SAVERS) for each in processes}
+    asked = [hook for pid, hook in hooks.items() if hook is not None and pid in can_run]
+    saved = _ask(asked, is_crash)
     found = []
     for process in processes:
         with suppress(OSError):
-            # A container is paused by its cgroup, which no tracer can lift.
-            is_frozen = is_paused and not procfs.is_stopped(process.pid)
-            result = _save(process, folder, None if is_frozen else number)
-            if (hook := savers[process.pid]) is not None:
+            result = _save(process, folder, number if process.pid in can_run else None)
+            if (hook := hooks[process.pid]) is not None:
                 program = replace(result.program, language=hook.language, is_instrumented=True)
                 result = Saved(program, process.pid in saved)
             found.append(result)
     return found
+
+
+def _stop(pids: Sequence[int], hooks: Path, is_paused: bool) -> None:
+    for pid in pids:
+        process_tree_signals.send(pid, signal.SIGSTOP)
+    with suppress(OSError):
+        (hooks / FREEZE).touch()
+    deadline = time.monotonic() + TIMEOUT
+    while not is_paused and not all(map(procfs.is_stopped, pids)) and time.monotonic() < deadline:
+        time.sleep(tracing.POLL_INTERVAL)
+
+
+def _ask(hooks: Sequence[Hook], is_crash: bool) -> set[int]:
+    """Make hooks save at the same time, and return the pids of those that did."""
+    deadline = time.monotonic() + TIMEOUT
+
+    def ask(hook: Hook) -> bool:
+        hook.request()
+        return hook.run_alone(deadline) if is_crash else hook.wait(deadline)
+
+    with ThreadPoolExecutor(len(hooks) + 1) as threads:
+        return {hook.pid for hook in compress(hooks, threads.map(ask, hooks))}
 
 
 def _save(process: ProcessStatus, folder: Path, number: int | None) -> Saved:

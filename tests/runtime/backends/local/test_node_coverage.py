@@ -246,10 +246,12 @@ def flush():
     flushed.set()
 def slow_update(self, other, update=coverage.CoverageData.update):
     saving.set()
-    flushed.wait(0.5)
+    end = time.monotonic() + 0.3
+    while not flushed.is_set() and time.monotonic() < end: pass
     update(self, other)
 coverage.CoverageData.update = slow_update
 threading.Thread(target=flush).start()
+while not saving._cond._waiters: pass
 print("up", flush=True)
 time.sleep(1000)
 """
@@ -262,7 +264,7 @@ time.sleep(1000)
         await node.kill()
 
     run(main)
-    assert 12 in _lines(tmp_path, "script.py")
+    assert 14 in _lines(tmp_path, "script.py")
     assert not (tmp_path / "flushed").exists()
 
 

@@ -6,11 +6,12 @@ planc.
 
 The data is kept in memory and published by an atomic rename. A process that dies at any moment
 leaves the data of the previous second and never a partial file.
-linux/coverage_snapshot/signalled_savers.py describes how planc asks for a save.
+linux/coverage_snapshot/hooks.py describes how planc asks for a save.
 """
 
 from __future__ import annotations
 
+import _thread
 import atexit
 import contextlib
 import importlib.machinery
@@ -20,7 +21,6 @@ import os
 import signal
 import site
 import sys
-import threading
 import time
 import types
 import uuid
@@ -36,6 +36,9 @@ _PERIOD = float(os.environ.get("PLANC_COVERAGE_EVERY", "1"))
 _SHARE = 0.02
 """The maximum fraction of a node's time that periodic saves may take."""
 
+# gevent replaces these functions with ones that switch between the service's coroutines.
+_start_thread, _thread_id, _sleep = _thread.start_new_thread, _thread.get_ident, time.sleep
+
 
 class _Measurement:
     def __init__(self, coverage: Any, settings: dict[str, Any]) -> None:
@@ -44,8 +47,6 @@ class _Measurement:
         self._target = Path(f"{settings['data']}.{uuid.uuid4().hex}")
         self._savers = Path(os.environ["PLANC_COVERAGE_SAVERS"])
         self._exit = os._exit
-        self._is_snapshot = False
-        """True while a fork is made whose only job is to save."""
         self._saving = False
         self._save_requested = False
         self._took = 0.0
@@ -54,22 +55,16 @@ class _Measurement:
         atexit.register(self.save)
         # Workers of `multiprocessing` and of many servers leave without running `atexit`.
         os._exit = self._save_and_exit
-        os.register_at_fork(after_in_child=self._on_fork)
+        os.register_at_fork(after_in_child=self._begin_process)
         signal.signal(_SAVE_SIGNAL, self._on_save)
         if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
             signal.signal(signal.SIGTERM, self._on_terminate)
         self._begin_process()
 
     def _begin_process(self) -> None:
-        self._announce(os.getpid())
-        threading.Thread(
-            target=self._request_periodic_saves, name="planc coverage", daemon=True
-        ).start()
-
-    def _on_fork(self) -> None:
         self._saving = False
-        if not self._is_snapshot:
-            self._begin_process()
+        self._announce()
+        _start_thread(self._request_periodic_saves, (_thread_id(),))
 
     def _save_and_exit(self, status: int) -> NoReturn:
         self.save()
@@ -102,35 +97,27 @@ class _Measurement:
         partial.replace(target)
         self._took = time.monotonic() - start_time
 
-    def _request_periodic_saves(self) -> None:
+    def _request_periodic_saves(self, main_thread: int) -> None:
         """Periodically make the main thread save, because only it can be interrupted safely."""
-        pause = threading.Event()
-        while not pause.wait(max(_PERIOD, self._took / _SHARE)):
-            signal.pthread_kill(threading.main_thread().ident or 0, _SAVE_SIGNAL)
+        while True:
+            _sleep(max(_PERIOD, self._took / _SHARE))
+            # A program may have reset its signals, and this one would then terminate it.
+            if signal.getsignal(_SAVE_SIGNAL) == self._on_save:
+                signal.pthread_kill(main_thread, _SAVE_SIGNAL)
 
     def _on_save(self, number: int, frame: types.FrameType | None) -> None:
-        if (self._savers / "freeze").exists():
-            self._save_and_stop()
-        else:
-            self.save()
-            self._announce(os.getpid())
+        is_nested = self._saving
+        self.save()
+        # The interrupted save repeats itself, and then gets here too.
+        if not is_nested:
+            self._announce()
+            if (self._savers / "freeze").exists():
+                os.kill(os.getpid(), signal.SIGSTOP)
 
-    def _save_and_stop(self) -> None:
-        """Leave the save to a fork, so that no thread of the node works on while it is written."""
-        pid, self._is_snapshot = os.getpid(), True
-        child = None
+    def _announce(self) -> None:
+        pid = os.getpid()
         with contextlib.suppress(OSError):
-            child = os.fork()
-        if not child:
-            self.save()
-            self._announce(pid)
-        if child == 0:
-            self._exit(0)
-        os.kill(pid, signal.SIGSTOP)
-
-    def _announce(self, pid: int) -> None:
-        with contextlib.suppress(OSError):
-            (self._savers / str(pid)).write_text(f"Python {_SAVE_SIGNAL}")
+            (self._savers / str(pid)).write_text(f"Python {_SAVE_SIGNAL} {pid}")
 
     def _on_terminate(self, number: int, frame: types.FrameType | None) -> None:
         """Save, and then take the signal's default action as the program would have."""
