@@ -28,7 +28,15 @@ _SETTINGS = "_hypothesis_internal_use_settings"
 """Where Hypothesis keeps the settings of a test."""
 
 # These plug-ins serve only planc's own tests, and would double the time of each nested pytest.
-OURS_ALONE = ("pytest-lsp", "anyio", "asyncio", "hypothesispytest", "rerunfailures", "pytest_cov")
+OURS_ALONE = (
+    "pytest-lsp",
+    "anyio",
+    "asyncio",
+    "hypothesispytest",
+    "rerunfailures",
+    "pytest_cov",
+    "timeout",
+)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -127,7 +127,8 @@ def _is_module_of(root: str, config: Config, plan: str, path: str) -> bool:
 
 def _read(path: str) -> str | None:
     try:
-        with open(path, encoding="utf-8", newline="") as file:
+        # Git may check a module out with CRLF, which does not make it stale.
+        with open(path, encoding="utf-8-sig") as file:
             return file.read()
     except (OSError, UnicodeDecodeError):
         return None

@@ -18,12 +18,16 @@ from typing import Any
 import pytest
 
 from planc_runtime.pytest_plugin.collection import planc_repeat as planc_repeat
+from planc_runtime.pytest_plugin.collection import pytest_collect_file as pytest_collect_file
 from planc_runtime.pytest_plugin.collection import (
     pytest_collection_modifyitems as pytest_collection_modifyitems,
 )
 from planc_runtime.pytest_plugin.collection import pytest_generate_tests as pytest_generate_tests
 from planc_runtime.pytest_plugin.collection import pytest_ignore_collect as pytest_ignore_collect
 from planc_runtime.pytest_plugin.collection import pytest_itemcollected as pytest_itemcollected
+from planc_runtime.pytest_plugin.collection import (
+    pytest_pycollect_makeitem as pytest_pycollect_makeitem,
+)
 from planc_runtime.pytest_plugin.collection import (
     pytest_pycollect_makemodule as pytest_pycollect_makemodule,
 )

@@ -5,18 +5,24 @@ from __future__ import annotations
 import re
 import sys
 import traceback
-from collections.abc import Iterable
+from collections.abc import Generator, Iterable
 from hashlib import sha256
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType, ModuleType
 from typing import Any
 
 import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
-from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name, title_of
+from planc_runtime.pytest_plugin.scenario_items import (
+    DECLARATION,
+    REPEAT,
+    declaration_of,
+    test_name,
+    title_of,
+)
 from planc_runtime.pytest_plugin.session import request_of
 from planc_runtime.session_request import SessionRequest
 from planc_vocabulary.format_versions import UnsupportedVersion
@@ -34,6 +40,25 @@ def pytest_ignore_collect(collection_path: Path) -> bool | None:
         return is_private or is_in_scenario_folder(collection_path) or None
     except OSError:
         return None
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collect_file(
+    file_path: Path, parent: pytest.Collector
+) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
+    """Collect generated modules even if the project's `python_files` names other files."""
+    found = yield
+    if found or not file_path.match("test_*.py") or generated_from(file_path) is None:
+        return found
+    hook = parent.session.gethookproxy(file_path)
+    return [hook.pytest_pycollect_makemodule(module_path=file_path, parent=parent)]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makeitem(obj: object) -> None:
+    """Make a scenario a test even if the project's `python_functions` names other functions."""
+    if isinstance(obj, FunctionType) and hasattr(obj, DECLARATION):
+        vars(obj)["__test__"] = True
 
 
 def pytest_pycollect_makemodule(
@@ -126,6 +151,9 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         return
     title = title_of(item, declaration)
     item.extra_keyword_matches.update((title, re.sub(r"\W+", "_", title)))
+    if item.config.pluginmanager.hasplugin("timeout"):
+        # A scenario has its own timeout. pytest-timeout would raise inside a simulated node.
+        item.add_marker(pytest.mark.timeout(0))
     known = item.config.stash.setdefault(_TAGS, set())
     for tag in dict.fromkeys((*declaration.plan.tags, *declaration.tags)):
         if tag not in known:

@@ -4,13 +4,17 @@ tracebacks.
 
 from __future__ import annotations
 
+import os
+import shlex
 from collections.abc import Generator
-from contextlib import AbstractContextManager, chdir, nullcontext
+from contextlib import AbstractContextManager, chdir, nullcontext, suppress
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
+from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of
 from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name
 from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
@@ -22,7 +26,8 @@ if TYPE_CHECKING:
     from planc_runtime.plan.scenario import ScenarioDeclaration
     from planc_runtime.results.summary import ScenarioSummary
 
-_SUMMARY = pytest.StashKey[tuple[Any, str]]()
+_SUMMARY = pytest.StashKey[tuple[Any, Path, Path]]()
+"""A scenario's summary, its folder and the report directory."""
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -80,7 +85,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
             summary, folder = run_scenario(declaration, parameters, options, test)
     except PlancError as error:
         pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
-    item.stash[_SUMMARY] = (summary, folder.relative_to(options.reports).as_posix())
+    item.stash[_SUMMARY] = (summary, folder, options.reports)
     return summary
 
 
@@ -103,10 +108,15 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Replace a failure's traceback with the plan's lines, and attach the scenario's result."""
     report = yield
-    if call.when != "call" or _SUMMARY not in item.stash:
+    if _SUMMARY not in item.stash:
         return report
-    summary, folder = item.stash[_SUMMARY]
-    vars(report)[RESULT_ATTRIBUTE] = encode(ScenarioResult.of(item.nodeid, summary, folder))
+    summary, folder, reports = item.stash[_SUMMARY]
+    if call.when != "call":
+        if report.failed and call.excinfo is not None:
+            _record_teardown_error(summary, folder, call.excinfo.exconly())
+        return report
+    name = folder.relative_to(reports).as_posix()
+    vars(report)[RESULT_ATTRIBUTE] = encode(ScenarioResult.of(item.nodeid, summary, name))
     if report.failed and call.excinfo is not None and _is_verdict(call.excinfo.value):
         from planc_runtime.debugger import DebuggerState
 
@@ -117,6 +127,26 @@ def pytest_runtest_makereport(
     elif report.skipped:
         report.longrepr = (str(item.path), item.location[1] or 0, f"Skipped: {summary.because}")
     return report
+
+
+def _record_teardown_error(summary: ScenarioSummary, folder: Path, error: str) -> None:
+    """Keep the reports from showing a pass for a test that pytest counts as an error."""
+    from planc_runtime.results.summary import ScenarioVerdict
+
+    if summary.verdict is ScenarioVerdict.PASSED:
+        summary.verdict = ScenarioVerdict.ERROR
+        summary.because = f"the teardown of a pytest fixture failed: {error}"
+        with suppress(OSError):
+            summary.write(folder)
+
+
+def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSummary:
+    """Make the replay command work from the directory in which pytest was started."""
+    plan, start = plan_of(item), item.config.invocation_params.dir
+    if plan is None or plan.root == start or is_started_by_planc(item.config):
+        return summary
+    replay = f"(cd {shlex.quote(os.path.relpath(plan.root, start))} && {summary.replay})"
+    return summary.model_copy(update={"replay": replay})
 
 
 def _is_verdict(error: BaseException) -> bool:
@@ -136,7 +166,7 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
 
     from planc_runtime.engine.verdicts.failure_message import headline, render
 
-    entry = ReprEntryNative([render(summary) + "\n"])
+    entry = ReprEntryNative([render(_with_directory(item, summary)) + "\n"])
     crash = ReprFileLocation(str(item.path), (item.location[1] or 0) + 1, headline(summary))
     return ReprExceptionInfo(
         reprtraceback=ReprTraceback([entry], None, style="native"), reprcrash=crash

@@ -38,6 +38,14 @@ PLAN_OUTPUTS = (
     "summary.json",
 )
 """The files and folders that a run writes into the folder of a plan."""
+_RUN_OUTPUTS = (
+    quality_gate_results.FILE_NAME,
+    GATES_JUNIT,
+    RUN_COVERAGE,
+    "summary.json",
+    "summary.md",
+)
+"""The results of a whole run that programs read. A killed run must not leave the earlier ones."""
 
 
 class OmittedScenario(Record):
@@ -106,15 +114,14 @@ def write_manifest(reports: Path, manifest: RunManifest) -> None:
 def begin_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = False) -> None:
     """Prepare the directory for a run of the plans with these keys.
 
-    Earlier results of these plans and the gates of the previous run are removed, so that they
+    Earlier results of these plans and the totals of the previous run are removed, so that they
     cannot be mistaken for this run's. The results of other plans stay.
     """
     keys = sorted(plans)
     with explain_write_errors(reports):
         check_writable(reports)
-        remove_tree(reports / quality_gate_results.FILE_NAME)
-        remove_tree(reports / GATES_JUNIT)
-        remove_tree(reports / RUN_COVERAGE)
+        for name in _RUN_OUTPUTS:
+            remove_tree(reports / name)
         write_manifest(reports, RunManifest(plans=keys, new_baseline=new_baseline))
         for key in keys:
             clear_plan(reports, key)
