@@ -1,4 +1,4 @@
-"""The journal keeper of one measured node, which a backend informs of each start and end."""
+"""The writer of a measured node's journal, which a backend informs of each start and end."""
 
 from __future__ import annotations
 
