@@ -14,7 +14,7 @@ from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import cluster_of, min_selected, number
-from planc.lint.timeline import StaticTimeline, TimedFault
+from planc.lint.timeline import Load, StaticTimeline, TimedFault
 
 _AVAILABILITY_MEASURES = ("availability", "availability over time")
 _OUTAGE_FAULTS = ("crash", "stop", "pause")
@@ -48,7 +48,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 total_outages = [
                     each
                     for each in timeline.faults
-                    if each.block is load.block and _takes_down_all(timeline, each)
+                    if each.block is load.block and _takes_down_all(timeline, each, load)
                 ]
                 outage = sum(_seconds(each) for each in total_outages)
                 single_workload = len({each.workload.key for each in timeline.loads}) == 1
@@ -81,7 +81,8 @@ def _required_share(expectation: m.ExpectMeasure) -> float | None:
     return None
 
 
-def _takes_down_all(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
+def _takes_down_all(timeline: StaticTimeline, timed_fault: TimedFault, load: Load) -> bool:
+    """Return whether a fault stops every node of the cluster to which a load sends requests."""
     if (
         timed_fault.injection.name not in _OUTAGE_FAULTS
         or not timed_fault.certain
@@ -94,7 +95,7 @@ def _takes_down_all(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
     hit = min_selected(timed_fault.injection.targets[0], timeline.known)
     if cluster is None or not cluster.counted or hit is None:
         return False
-    return hit >= len(cluster.node_names)
+    return cluster.key == load.workload.cluster.key and hit >= len(cluster.node_names)
 
 
 def _seconds(timed_fault: TimedFault) -> float:
