@@ -28,6 +28,14 @@ class Run:
     """Whether a service logged that its defect had an effect."""
 
 
+def verdict_and_reason(project: Path, template: str, behaviour: str) -> tuple[str, str]:
+    """Run a plan that has all its expectations. Return its verdict and everything that it said."""
+    text = template.replace("$behaviour", behaviour).replace("$expectations", "")
+    summary = run_plan(project, text).summary
+    lines = [f"[{each.kind}] {each.measured}" for each in summary.expectations]
+    return summary.verdict.value, "\n".join([summary.because, *lines, *summary.remarks])
+
+
 def run_plan(project: Path, text: str, seed: int = 0, backend: str = "sim") -> Run:
     """Run the only scenario of a plan. The project folder is created, and can be used again."""
     if not (project / "plans").exists():

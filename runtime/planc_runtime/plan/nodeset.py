@@ -62,6 +62,10 @@ class Each(list[Any]):
     """A list with one value per node. Field access is applied to each element."""
 
 
+class Records(list[Any]):
+    """A list that is known to hold records, so that it has their fields even if it is empty."""
+
+
 @dataclass(frozen=True, slots=True)
 class NodeSet:
     """A set of nodes in cluster order."""
@@ -117,6 +121,8 @@ def field_of(value: Any, key: Any) -> Any:
             return value.nodes[key] if isinstance(key, int) else value.field(str(key))
         case Each() if isinstance(key, str):
             return Each(field_of(item, key) for item in value)
+        case Records() | [Mapping(), *_] if isinstance(key, str):
+            return [field_of(item, key) for item in value]
         case Mapping():
             return _of_mapping(value, key)
         case list() | tuple() | str() if isinstance(key, int):

@@ -31,6 +31,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.entities import Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.nodeset import Records
 from planc_runtime.plan.scope import Missing, Scope
 
 PORT = 8080
@@ -70,7 +71,7 @@ class MockServer:
             case "url":
                 return f"http://{self.address}:{self.port}"
             case "requests":
-                return list(self.requests)
+                return Records(self.requests)
             case "name":
                 return self._mock.name
         raise Missing(f"a mock has no {name!r}")
