@@ -167,18 +167,22 @@ class CrossServiceResolver:
 def check_selections(
     problems: DiagnosticSink, items: list[m.Part], declarations: Iterable[m.Declaration]
 ) -> None:
-    """Report an invariant about an operation that no workload or call of the scenario sends."""
+    """Report an invariant about an operation that no workload, call or flow sends."""
     run = {each.key for item in items if isinstance(item, m.Run) for each in item.workloads}
+    declarations = list(declarations)
     workloads = [e for e in declarations if isinstance(e, m.Workload) and e.key in run]
+    clients = {e.key: e for e in declarations if isinstance(e, m.Client)}
     called = {(e.client.key, e.operation) for e in items if isinstance(e, m.ClientCall)}
     for each in items:
         if not isinstance(each, m.OperationSelection):
             continue
-        sent = each.workload is None and (each.client.key, each.operation) in called
+        operations = clients[each.client.key].operations if each.client.key in clients else ()
+        senders = {each.operation, *(e.name for e in operations if each.operation in e.calls)}
+        sent = each.workload is None and any((each.client.key, e) in called for e in senders)
         sent = sent or any(
             workload.client.key == each.client.key
             and (each.workload is None or each.workload.key == workload.key)
-            and (not workload.mix or each.operation in dict(workload.mix))
+            and (not workload.mix or not senders.isdisjoint(dict(workload.mix)))
             for workload in workloads
         )
         if not sent:

@@ -3,25 +3,30 @@
 Two reads are never simultaneous, so a difference alone is inconclusive. It is a violation once the
 same row has been on only one side for the whole bound. An agreement counts only at or after the
 deadline, because a source can still change while the other keeps a cached value.
+
+One agreeing read proves little if a source alternates, as replicas behind a load balancer do. A
+difference that returns therefore keeps its age, and must then stay away for several reads.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import product
 from typing import Any, Literal, NamedTuple
 
 from planc_runtime.checkers.cross_service.evidence import tolerance
 from planc_runtime.checkers.cross_service.row_values import Normalizer, as_record
 
-State = Literal["open", "agreed", "differs", "changing", "late", "unreadable"]
+State = Literal["open", "agreed", "differs", "changing", "unstable", "late", "unreadable"]
 Values = Mapping[str, Any]
 """The value that each node returned. The name is empty if a call has a single target."""
 
 _ATTEMPTS = 3
 """The number of consecutive failed reads after the deadline that end a comparison."""
+_CONFIRMATIONS = 9
+"""The number of reads after the deadline that must lack a difference which came and went."""
 _ROUNDING = 1e-9
 
 
@@ -42,6 +47,19 @@ class Difference:
     since: float
 
 
+@dataclass(slots=True)
+class _Trace:
+    """The past of a difference, for as long as one side has not changed its mind about the row."""
+
+    first: Difference
+    counts: tuple[int, int]
+    """How often each side had the row at first."""
+    follows_agreement: bool
+    varied: set[int] = field(default_factory=set)
+    """The sides whose count has changed since."""
+    has_returned: bool = False
+
+
 class Comparison:
     """The state of the comparison of two calls with fixed arguments."""
 
@@ -53,6 +71,10 @@ class Comparison:
         self.read_at: float | None = None
         self.rows = 0
         """The number of rows on which the latest read agreed."""
+        self.ignored: dict[str, None] = {}
+        """The fields of the first call that were not compared, because the second lacks them."""
+        self.is_intermittent = False
+        """True if the violation is a difference that kept returning."""
         self._within = within
         self._deadline = since + within
         self._normalizer = Normalizer()
@@ -63,6 +85,12 @@ class Comparison:
         self._give_up = self._deadline
         self._late = False
         self._failures = 0
+        self._traces: dict[_Key, _Trace] = {}
+        self._counts: list[dict[str, Counter[Hashable]]] = [{}, {}]
+        self._changed_at = [0.0, 0.0]
+        """The time of the read that first showed the current result of each side."""
+        self._first_read = 0.0
+        self._confirmed = 0
 
     @property
     def differences(self) -> list[Difference]:
@@ -85,6 +113,9 @@ class Comparison:
         """Record the results of both calls."""
         earlier, slack = self._differences, tolerance(self._within)
         matched = self._compare(first, second, ended)
+        if self.read_at is None:
+            self._first_read = ended
+        self._trace(earlier)
         # A read that comes too late cannot show that the two sides agreed in time.
         self._late |= self.read_at is None and ended > self._deadline + slack
         self._late |= any(
@@ -95,16 +126,52 @@ class Comparison:
         self.values, self.read_at, self.error, self._failures = (first, second), ended, "", 0
         began += _ROUNDING
         lasting = {k: e for k, e in self._differences.items() if began >= e.since + self._within}
+        suspects = {k: e.first for k, e in self._traces.items() if self._is_suspect(e)}
+        present = {k: e for k, e in suspects.items() if k in self._differences}
+        returning = {k: e for k, e in present.items() if began >= e.since + self._within}
         if lasting:
             self.state, self._differences = "differs", lasting
+        elif returning:
+            # If both sides change, each occurrence may be the lag of another write.
+            certain = {k: e for k, e in returning.items() if min(self._changed_at) <= e.since}
+            self.state = "differs" if certain else "unstable"
+            self._differences, self.is_intermittent = certain or returning, True
         elif began >= self._deadline:
+            self._confirmed = 0 if present else self._confirmed + 1
             if self._awaited is None:
                 self._awaited, self._give_up = set(self._differences), ended + self._within
             self._awaited = {key for key in self._awaited if (key.nodes, key.row) not in matched}
-            if not self._differences or not self._awaited:
+            if self._differences and self._awaited:
+                self.state = "changing" if began >= self._give_up else "open"
+            elif not suspects or self._confirmed >= _CONFIRMATIONS:
                 self.state = "late" if self._late else "agreed"
-            elif began >= self._give_up:
-                self.state = "changing"
+            elif present and began >= self._give_up:
+                self.state = "unstable"
+
+    def _trace(self, earlier: Mapping[_Key, Difference]) -> None:
+        """Update the past of each difference. `earlier` has those of the previous read."""
+        for key, trace in list(self._traces.items()):
+            counts = self._counts_of(key)
+            trace.varied.update(side for side in (0, 1) if counts[side] != trace.counts[side])
+            trace.has_returned |= key in self._differences and key not in earlier
+            if len(trace.varied) > 1:
+                del self._traces[key]
+        agreed = self.read_at is not None and not earlier
+        for key, difference in self._differences.items():
+            if key not in self._traces:
+                self._traces[key] = _Trace(difference, self._counts_of(key), agreed)
+
+    def _counts_of(self, key: _Key) -> tuple[int, int]:
+        first, second = (
+            self._counts[side][node][key.row] if node in self._counts[side] else 0
+            for side, node in enumerate(key.nodes)
+        )
+        return first, second
+
+    def _is_suspect(self, trace: _Trace) -> bool:
+        """Return whether a difference has returned, or has appeared beside a constant source."""
+        is_constant = min(self._changed_at) <= self._first_read
+        return trace.has_returned or (trace.follows_agreement and is_constant)
 
     def _compare(
         self, first: Values, second: Values, now: float
@@ -115,6 +182,11 @@ class Comparison:
             for row in rows:
                 if isinstance(row, Mapping):
                     self._columns.update(dict.fromkeys(row))
+        for rows in sides[0].values():
+            for row in rows:
+                if isinstance(row, Mapping) and any(name in row for name in self._columns):
+                    self.ignored.update(dict.fromkeys(row))
+        self.ignored = {name: None for name in self.ignored if name not in self._columns}
         sides = [{node: self._projected(rows) for node, rows in side.items()} for side in sides]
         for results in sides:
             for rows in results.values():
@@ -123,10 +195,14 @@ class Comparison:
             {node: list(map(self._normalizer.key, rows)) for node, rows in side.items()}
             for side in sides
         ]
+        for side, results in enumerate(keys):
+            latest = {node: Counter(rows) for node, rows in results.items()}
+            if latest != self._counts[side]:
+                self._counts[side], self._changed_at[side] = latest, now
         earlier, self._differences, self.rows = self._differences, {}, 0
         matched = set()
         for nodes in product(first, second):
-            counts = [Counter(keys[side][node]) for side, node in enumerate(nodes)]
+            counts = [self._counts[side][node] for side, node in enumerate(nodes)]
             self.rows = max(self.rows, (counts[0] & counts[1]).total())
             for side, node in enumerate(nodes):
                 for row, value in zip(keys[side][node], sides[side][node], strict=True):

@@ -12,6 +12,7 @@ from planc_runtime.checkers.cross_service.evidence import counted, faults_around
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.result_kinds import ResultKind
 
 _LISTED = 200
 """The maximum number of keys, or of rows on each side, in the evidence."""
@@ -21,6 +22,7 @@ _DOUBTS = {
     "unreadable": "could not be read at the deadline",
     "changing": "kept changing without agreeing; compare them after the load, and omit fields "
     "that change by themselves",
+    "unstable": "had a difference that kept returning; compare them after the load",
     "late": "were read too slowly to show that they agreed in time; raise the bound",
 }
 
@@ -49,22 +51,32 @@ def agreement_verdict(
         else:
             different = counted(len(failed[0].comparison.differences), "row")
             measured = f"{different} remained on only one side for {within:g} s"
+        if any(each.comparison.is_intermittent for each in failed):
+            measured += ", except in some reads"
         lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
         return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed))
     for state, reason in _DOUBTS.items():
         if found := [each for each in subjects if each.comparison.state == state]:
             scope = f"for {len(found):,} of {total}, " if keyed else ""
             lines = [each.comparison.error or _results(each) for each in found[:_FIRST]]
-            return Verdict(Result.INCONCLUSIVE, f"{scope}the results {reason}", evidence=lines)
+            kind = ResultKind.UNSTABLE if state == "unstable" else ResultKind.CHECK
+            measured = f"{scope}the results {reason}"
+            return Verdict(Result.INCONCLUSIVE, measured, evidence=lines, kind=kind)
     rows = sum(each.comparison.rows for each in subjects)
     if not rows:
         scope = f" for {total}" if keyed else ""
         return Verdict(Result.INCONCLUSIVE, f"both calls returned nothing{scope}")
-    if not keyed:
-        return Verdict(Result.PASSED, f"the results agreed on {counted(rows, 'row')}")
-    empty = sum(not each.comparison.rows for each in subjects)
-    absent = f", of which {empty:,} had no value on either side" if empty else ""
-    return Verdict(Result.PASSED, f"the results agreed for {total}{absent}")
+    measured = f"the results agreed on {counted(rows, 'row')}"
+    if keyed:
+        empty = sum(not each.comparison.rows for each in subjects)
+        absent = f", of which {empty:,} had no value on either side" if empty else ""
+        measured = f"the results agreed for {total}{absent}"
+    ignored = list(dict.fromkeys(name for each in subjects for name in each.comparison.ignored))
+    if not ignored:
+        return Verdict(Result.PASSED, measured)
+    names = ", ".join(f"`{name}`" for name in ignored)
+    measured += f"; not compared, because only the first call has them: {names}"
+    return Verdict(Result.PASSED, measured, data={"ignored_fields": ignored})
 
 
 def _lines(subject: Subject, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:

@@ -16,6 +16,7 @@ from planc_runtime.checkers.cross_service.appearances import (
     check_appearances,
 )
 from planc_runtime.checkers.cross_service.evidence import counted, operation_line
+from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
@@ -34,6 +35,7 @@ def appearance_verdict(
     rule: Rule,
     faults: Sequence[FaultWindow] = (),
     error: str = "",
+    restarts: Sequence[Fault] = (),
 ) -> Verdict:
     """Return the verdict. `error` is the reason why no snapshot is final, if none is."""
     findings = check_appearances(requests, snapshots, rule)
@@ -42,6 +44,20 @@ def appearance_verdict(
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
         kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
         return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:], kind=kind)
+    tests_repeats = rule.shared_ids and rule.at_most_once
+    if tests_repeats and not findings.repeated:
+        reason = (
+            "no id was sent twice, so idempotency was not tested: send the request again in a flow "
+            "or a `call`, or write `by` instead of `per`"
+        )
+        return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.NO_REPEAT)
+    survivors = max((_threatened(requests, each, rule) for each in restarts), default=0)
+    if restarts and not survivors:
+        reason = (
+            f"no operation had been acknowledged before {restarts[0]}, so it had nothing to lose: "
+            "inject it later"
+        )
+        return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.VACUOUS)
     refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)
     unknown = len(requests) - refused - sum(each.acknowledged for each in requests)
     parts = [
@@ -52,12 +68,30 @@ def appearance_verdict(
     parts += ["none twice"] if rule.at_most_once else []
     parts += [f"none of {refused:,} refused"] if refused else []
     measured = ", ".join(parts)
+    if tests_repeats:
+        measured += f"; {counted(findings.repeated, 'id')} repeated"
+    if restarts:
+        measured += f"; {survivors:,} from before a restart"
     if unknown:
         measured += f"; {unknown:,} had an unknown outcome"
     if findings.other_rows:
         rows = counted(len(findings.other_rows), "other row")
         measured += f"; ignored {rows}" if findings.unexplained else f", which may explain {rows}"
     return Verdict(Result.PASSED, measured, data={"acknowledged": findings.required})
+
+
+def _threatened(requests: Sequence[Request], restart: Fault, rule: Rule) -> int:
+    """Return the number of required operations whose effect a restart could have destroyed.
+
+    What other nodes acknowledge while one is down counts too, because it has to wait for that node.
+    """
+    end = rule.since if restart.end is None else min(restart.end, rule.since)
+    return sum(
+        each.acknowledged_by(
+            min(restart.start, end) if each.operation.node in restart.targets else end
+        )
+        for each in requests
+    )
 
 
 def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> Verdict:

@@ -16,8 +16,10 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.evidence import tolerance
 from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 
 Kind = Literal["missing", "duplicated", "refused but present"]
+_NOT_RECEIVED = UNANSWERED | {ReplyClass.LOGIN_FAILED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +85,8 @@ class Findings:
     """The number of operations that were acknowledged when the check began."""
     found: int = 0
     """The number of those that appeared."""
+    repeated: int = 0
+    """The number of ids that the service received again, and may have accepted at least once."""
     late: list[Request] = field(default_factory=list)
     """The operations that only a slow query returned, so that they may have missed the deadline."""
     ambiguous: list[Sequence[Request]] = field(default_factory=list)
@@ -104,6 +108,13 @@ def check_appearances(
 ) -> Findings:
     """Compare operations with the snapshots of a query, which are in order of time."""
     return _Checker(requests, snapshots, rule).check()
+
+
+def _is_repeated(group: Sequence[Request]) -> bool:
+    attempts = [each.operation for each in group]
+    refused = [o for o in attempts if o.outcome is Outcome.FAIL]
+    unsent = sum(o.reply_class in _NOT_RECEIVED for o in refused)
+    return len(refused) < len(attempts) and len(attempts) - unsent > 1
 
 
 class _Checker:
@@ -155,7 +166,9 @@ class _Checker:
             for key, count in self._required.items()
             if any(key in seen for seen in self._first_seen.values())
         )
-        if not rule.shared_ids:
+        if rule.shared_ids:
+            findings.repeated = sum(map(_is_repeated, self._groups.values()))
+        else:
             findings.ambiguous = [
                 group
                 for group in self._groups.values()

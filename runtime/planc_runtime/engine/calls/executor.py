@@ -163,7 +163,10 @@ class CallExecutor:
         nodes, host = await self._nodes(client, on), await self._host(origin)
         declared = client.operations.get(operation)
         if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
-            return _unless_violated(await self._flow(client, operation, values, on, origin))
+            flow = self._flow(client, operation, values, on, origin)
+            return _unless_violated(
+                await log_call(self._topology.world, self._oplog, client, operation, values, flow)
+            )
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
             called = log_call(self._topology.world, self._oplog, client, operation, values, called)

@@ -17,6 +17,7 @@ from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agre
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
 from planc_runtime.checkers.cross_service.row_values import as_record
+from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -30,6 +31,7 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     is_acknowledged,
     names_of,
 )
+from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -53,6 +55,7 @@ _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
 _CONCURRENCY = 4
+_CRASHES = ("crash", "lose_unsynced")
 _FEW_KEYS = 50
 """With more keys than this, those that agree are not read again before the deadline."""
 
@@ -109,7 +112,8 @@ class CrossServiceChecks:
         snapshots, error = await self._snapshots(wanted, since + within, within)
         # Operations that were in flight may have completed during the polls.
         requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
-        verdict = appearance_verdict(requests, snapshots, rule, self._faults(), error)
+        restarts = self._restarts(requests[0].operation.invoked if requests else since)
+        verdict = appearance_verdict(requests, snapshots, rule, self._faults(), error, restarts)
         if verdict.result is Result.FAILED and rule.nothing_else and self.oplog.is_shared:
             lenient = replace(rule, nothing_else=False)
             rest = appearance_verdict(requests, snapshots, lenient, self._faults(), error)
@@ -250,6 +254,15 @@ class CrossServiceChecks:
         if selection.workload is None:
             found += self.oplog.calls.get((selection.client, selection.name), ())
         return sorted(found, key=lambda each: each.invoked)
+
+    def _restarts(self, first_invoked: float) -> list[Fault]:
+        """Return the restarts, except the orderly ones that only set the scenario up."""
+        records = [
+            each
+            for each in (fault.record for fault in self.faults.all)
+            if each.kind in _CRASHES or each.end is None or each.end > first_invoked
+        ]
+        return [each for each in faults_of(records, nodes=0) if each.restarts]
 
     def _faults(self) -> list[FaultWindow]:
         """Return the faults that were applied, including those without a duration."""

@@ -70,6 +70,27 @@ def test_values_that_change(first, second, state):
     assert final_state(first, second) == state
 
 
+def is_stale(now, period):
+    return round(now / STEP) % period == 1
+
+
+@pytest.mark.parametrize("period", range(2, 10))
+def test_a_source_that_is_stale_in_some_reads_differs_unless_it_converges(period):
+    assert final_state(lambda t: is_stale(t, period), lambda t: False) == "differs"
+    assert final_state(lambda t: is_stale(t, period) and t < 3, lambda t: False) == "agreed"
+
+
+def test_a_row_that_keeps_vanishing_from_a_growing_table_is_not_an_agreement():
+    def table(now):
+        return list(range(int(now) + 2))
+
+    assert final_state(lambda t: table(t)[is_stale(t, 2) :], table) == "unstable"
+
+
+def test_a_lagging_copy_of_a_value_that_alternates_agrees():
+    assert final_state(lambda t: int(t + 9.7) % 2, lambda t: int(t + 10) % 2) == "agreed"
+
+
 def test_an_agreement_that_was_read_too_late_does_not_count():
     assert final_state(lambda t: int(t > 1), lambda t: 1, step=3 * WITHIN) == "late"
 

@@ -3,6 +3,7 @@
 import itertools
 import random
 from collections import Counter
+from itertools import permutations
 
 import pytest
 
@@ -84,6 +85,11 @@ def test_the_checker_fails_exactly_the_cases_that_the_oracle_cannot_explain():
         valid = all(can_explain(requests, each, rule) for each in snapshots)
         due = {str(e.id) for e in requests if e.acknowledged and e.operation.completed <= SINCE}
         has_evidence = any(due.intersection(each.ids) for each in snapshots)
+        if rule.shared_ids and rule.at_most_once:
+            has_evidence &= any(
+                str(a.id) == str(b.id) and a.operation.outcome is not Outcome.FAIL
+                for a, b in permutations(requests, 2)
+            )
         truth = Result.PASSED if has_evidence else Result.INCONCLUSIVE
         assert result is (truth if valid else Result.FAILED), (requests, snapshots, rule)
         seen[result] += 1
