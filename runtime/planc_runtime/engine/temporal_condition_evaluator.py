@@ -123,6 +123,7 @@ class Conditions:
         return replace(
             next(iter(deciding.values())),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
+            doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
             unknowns=[
                 f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns
             ],
@@ -146,6 +147,8 @@ class Conditions:
         began = self.context.now()
         after, last = await self.becomes_true(condition, within, began)
         wanted = f"true within {within:g} s: {describe(condition)}"
+        if after is not None and last.doubt:
+            return not_rejected(last, wanted)
         if after is not None:
             measured = (
                 f"true after {after:.3f} s" if after >= _IMMEDIATE_THRESHOLD else "true at once"
@@ -221,6 +224,11 @@ class Conditions:
 def unseen(last: Sample, wanted: str) -> Verdict:
     """Return the verdict on a condition that depends on the state of unresponsive nodes."""
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.unknowns[0]}", wanted, evidence(last))
+
+
+def not_rejected(last: Sample, wanted: str) -> Verdict:
+    """Return the verdict on a `fails` that holds although the service may have accepted it."""
+    return Verdict(Result.INCONCLUSIVE, last.doubt, wanted, last.seen, kind=ResultKind.NOT_REJECTED)
 
 
 def require_seen_roles(

@@ -36,6 +36,8 @@ class CallOutcome:
     """Set if a read got 404, so its `value` is none. Called when a condition relies on that."""
     unsent: str = ""
     """The reason why the call never reached the system, if the test caused that."""
+    not_rejected: str = ""
+    """The reason why a call that did not succeed is no evidence of a rejection, with advice."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -57,6 +59,12 @@ class CallCondition(AsyncExpr):
         if outcome.unsent and (holds or self.wanted == "late") and not self._inspects_error():
             raise NotObserved(f"the call was never sent: {outcome.unsent}; {UNSENT_HELP}")
         return holds
+
+    def doubt(self, scope: Scope) -> str:
+        """Return why a `fails` that holds cannot pass an expectation, or an empty string."""
+        if self.wanted != "fails" or not (reason := self._outcome(scope).not_rejected):
+            return ""
+        return f"{self.step.describe()} was not rejected: {reason}"
 
     def _inspects_error(self) -> bool:
         """Return whether the condition inspects the cause of a failure, and so expects one."""

@@ -98,6 +98,9 @@ class CallExecutor:
         self._jars: dict[tuple[Client, str], CookieJar] = {}
         """The cookies of each client on each caller host, which outlast its connections."""
 
+    def now(self) -> float:
+        return self._context.now()
+
     async def close(self) -> None:
         for connections in self._idle.values():
             for connection in connections:

@@ -10,6 +10,7 @@ from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, prefetch, value_of
@@ -37,6 +38,8 @@ class Sample:
     """An error in the condition itself."""
     roles: Sequence[tuple[str, str]] = ()
     """The (cluster, role) pairs that the condition refers to."""
+    doubt: str = ""
+    """Why a `fails` that holds is no evidence of a rejection. Only expectations heed it."""
 
     @property
     def unseen(self) -> bool:
@@ -98,7 +101,8 @@ async def sample_condition(
         nodes_at_fault = not found and all(each.responded_before for each in unavailable)
         return Sample(None, seen, messages, nodes_at_fault, roles=roles)
     if _is_certain(condition, scope, view, found):
-        return Sample(found, seen or [missing.message if missing else ""], roles=roles)
+        doubt = condition.doubt(scope) if found and isinstance(condition, CallCondition) else ""
+        return Sample(found, seen or [missing.message if missing else ""], roles=roles, doubt=doubt)
     nodes_at_fault = not found and all(map(observations.stopped_responding, view.unknowns))
     return Sample(None, seen, list(view.unknowns.values()), nodes_at_fault, roles=roles)
 

@@ -16,6 +16,7 @@ from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import (
     Conditions,
     evidence,
+    not_rejected,
     require_seen_roles,
     unseen,
 )
@@ -116,6 +117,8 @@ class ExpectationEvaluator:
         if found.holds is None:
             first, *rest = evidence(found) or ["it could not be evaluated"]
             return Verdict(Result.FAILED, first, wanted, rest)
+        if found.holds and found.doubt:
+            return not_rejected(found, wanted)
         if found.holds:
             passed = Verdict(Result.PASSED, "; ".join(found.seen), wanted)
             return require_seen_roles(

@@ -82,6 +82,9 @@ def test_what_never_succeeds_ends_the_wait_with_the_last_answer(play: Any) -> No
 
 def test_a_fix_is_suggested_only_if_the_call_was_expected_to_succeed() -> None:
     class Refusing:
+        def now(self) -> float:
+            return 0.0
+
         async def reply(self, *asked: Any) -> Reply:
             return Reply(Outcome.FAIL, error="no TLS: the server's certificate is for another name")
 

@@ -1,0 +1,32 @@
+"""The periods in which a fault can explain that the system did not respond as usual."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from math import inf
+from typing import NamedTuple
+
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFaults
+from planc_runtime.history.windows import SETTLE
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+
+
+class Period(NamedTuple):
+    start: float
+    end: float
+
+
+def fault_periods(faults: ActiveFaults) -> list[Period]:
+    """Return the period of each applied fault, including the time to settle after it."""
+    periods = []
+    for fault in faults.all:
+        start, end = fault.record.start, fault.record.end
+        if end is None:
+            end = start if fault.kind in INSTANT_FAULTS else inf
+        if fault.record.hold is not InjectionStatus.SKIPPED:
+            periods.append(Period(start, end + SETTLE))
+    return periods
+
+
+def overlaps_any(start: float, end: float, periods: Iterable[Period]) -> bool:
+    return any(each.start <= end and start <= each.end for each in periods)
