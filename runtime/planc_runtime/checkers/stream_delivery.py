@@ -26,6 +26,8 @@ from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, viola
 from planc_runtime.checkers.watches import watch_ordered
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation_kinds import SUBSCRIBERS, checked_operations, verb_of
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.result_kinds import ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _MAX_SHOWN = 50
@@ -76,6 +78,8 @@ def _check(name: str, found: Sequence[Subscription], writes: Sequence[Write]) ->
         verdicts = [_delivery(name, found, writes)]
     if reason := never_connected(found):
         verdicts.insert(0, inconclusive(name, reason))
+    elif name not in ("ordered-per-sender", "watch-ordered") and (reason := interrupted(found)):
+        verdicts.insert(0, replace(inconclusive(name, reason), kind=ResultKind.STREAM_INTERRUPTED))
     return min(verdicts, key=lambda each: _WORST_FIRST.index(each.result))
 
 
@@ -89,6 +93,15 @@ def never_connected(found: Sequence[Subscription]) -> str:
         f"{len(absent):,} of {plural(len(found), 'subscriber')} never connected ({cause}): "
         "check the path, the port and the credentials of the stream"
     )
+
+
+def interrupted(found: Sequence[Subscription]) -> str:
+    """Describe a subscriber that missed messages for no good reason, or return an empty string."""
+    for each in found:
+        if each.end is not None and each.end.error_class is ReplyClass.CONNECTION_LOST:
+            count = plural(len(each.skipped()), "acknowledged message")
+            return f"{count} did not reach {each}, because {each.end.error}"
+    return ""
 
 
 def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write]) -> Verdict:
@@ -121,7 +134,10 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
     if not owed:
         reason = "no write was acknowledged during a subscription, so no delivery could be checked"
         return vacuous(name, reason, **data)
-    return passed(name, f"all {total} were delivered", **data)
+    measured = f"all {total} were delivered"
+    if skipped := sum(len(each.skipped()) for each in found):
+        measured += f"; {skipped:,} more were written before a subscription began again"
+    return passed(name, measured, **data)
 
 
 def _evidence(anomaly: _Anomaly) -> list[str]:

@@ -95,6 +95,15 @@ class Subscription:
                 found.append(write)
         return found
 
+    def skipped(self) -> list[Write]:
+        """Return the undelivered writes that are not owed only because it had to connect again."""
+        begun = self.connections[0].invoked + REGISTRATION if self.connections else inf
+        return [
+            write
+            for write in (self.owed(begun) if begun < self.since else ())
+            if write.operation.invoked < self.since and write.message not in self.deliveries
+        ]
+
     def has_gap(self) -> bool:
         """Return whether it received a message that was written after one that it lacks."""
         first = min((w.operation.completed or inf for w in self.missing()), default=inf)

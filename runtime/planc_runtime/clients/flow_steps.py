@@ -12,7 +12,7 @@ from typing import Any
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
 from planc_runtime.history.http_not_found import CREATING_VERBS
-from planc_runtime.history.operation_kinds import EXPECT, WITNESS
+from planc_runtime.history.operation_kinds import EXPECT, STOPPED_AT, WITNESS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
@@ -78,29 +78,35 @@ def flow_steps(
             if not isinstance(step, CheckStep):
                 yield step
             elif (values := step.violation(names)) is not None:
-                return _violated(step, values, reply.node)
+                return _at(position, _violated(step, values, reply.node))
             continue
         try:
             request = step, step.arguments(names)
         except _UNREADABLE as problem:
             error = f"cannot read the answer: {problem}, for `{step.operation}`"
-            return Reply(Outcome.UNKNOWN, None, error, reply.node, {}, class_of_unreadable(problem))
+            found = class_of_unreadable(problem)
+            return _at(position, Reply(Outcome.UNKNOWN, None, error, reply.node, {}, found))
         if step.poll is not None:
             reply, held, effect = yield from _poll(request, step.poll, names, clock)
             changed = changed or effect
             if not held:
-                return _gave_up(operation, step, reply, changed)
+                return _at(position, _gave_up(operation, step, reply, changed))
             unconfirmed = None
         else:
             reply = yield request
             if reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES:
-                return _stopped(operation, step, reply, changed, first=not position)
+                return _at(position, _stopped(operation, step, reply, changed, first=not position))
             if step.changes:
                 changed = True
                 unconfirmed = _unconfirmed(reply, flow) if reply.fields else None
         if step.name is not None:
             names[step.name] = reply.value
     return _completed(operation, names, reply.node, unconfirmed)
+
+
+def _at(position: int, reply: Reply) -> Reply:
+    reply.extra = {**(reply.extra or {}), STOPPED_AT: position}
+    return reply
 
 
 def _violated(step: CheckStep, values: str, node: str | None) -> Reply:

@@ -281,6 +281,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
 
     # Blocks and the scenario body.
     load_runner = LoadRunner(
+        config,
         topology,
         context,
         recorder,

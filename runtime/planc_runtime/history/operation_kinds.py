@@ -18,6 +18,8 @@ INTERNAL = "internal"
 """True for a request of a flow that the checkers see as one operation, such as `as write`."""
 EXPECT, WITNESS = "expect", "witness"
 """The condition of the `expect` that stopped a flow, and the values that made it false."""
+STOPPED_AT = "stopped_at"
+"""The position of the step at which a flow stopped, counted from 0."""
 CONNECT, DELIVERY, END = "connect", "delivery", "end"
 STREAM_KINDS = frozenset({CONNECT, DELIVERY, END})
 SUBSCRIBERS = "/subscribers"

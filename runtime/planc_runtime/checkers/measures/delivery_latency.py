@@ -11,7 +11,7 @@ from planc_runtime.checkers.measures.measurement import Measurement, no_measurem
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import in_window
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.checkers.stream_delivery import never_connected
+from planc_runtime.checkers.stream_delivery import interrupted, never_connected
 from planc_runtime.checkers.subscriptions import Subscription, subscriptions
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -22,6 +22,8 @@ def _delivery_latency(inputs: MeasureInput) -> Measurement:
     found, _ = subscriptions(inputs.shared.operations)
     if reason := never_connected(found) if found else "add `subscribers` to the workload":
         return no_measurement("s", f"no delivery could be timed: {reason}")
+    if reason := interrupted(found):
+        return no_measurement("s", f"some deliveries could not be timed: {reason}")
     samples = [
         sample
         for each in found

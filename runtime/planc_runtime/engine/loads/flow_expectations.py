@@ -1,17 +1,45 @@
-"""Verdicts on the `expect` steps of the flows that a workload has run."""
+"""Verdicts on the `expect` steps of the flows that a workload has run.
+
+A flow that stops early never evaluates its `expect`, and the flows that stop are often the ones
+that the defect has hit. A pass therefore needs an explanation for them.
+"""
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
+from planc_runtime.engine.state.fault_periods import Period, overlaps_any
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import EXPECT, FLOW, FLOW_PROCESS, WITNESS, kind_of
+from planc_runtime.history.operation_kinds import (
+    EXPECT,
+    FLOW,
+    FLOW_PROCESS,
+    STOPPED_AT,
+    WITNESS,
+    kind_of,
+)
 from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.reply_class import DECLINED, UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import Flow, FlowExpect
+from planc_vocabulary.result_kinds import ResultKind
+
+ERROR_MEASURES = frozenset({"availability", "availability_over_time", "error_rate"})
+"""The functions by which a scenario states how many operations may end with an error."""
+_HARMLESS = DECLINED | {
+    ReplyClass.NOT_FOUND,
+    ReplyClass.ABORTED,
+    ReplyClass.SHED,
+    ReplyClass.DROPPED,
+    ReplyClass.VIOLATED,
+}
+"""The ends of a flow that a healthy service causes, or that another `expect` reports."""
+_NOT_LISTENING = frozenset({ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE})
 
 
 def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
@@ -22,9 +50,18 @@ def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
 
 
 def flow_verdict(
-    workload: Workload, name: str, check: FlowExpect, operations: Sequence[Operation]
+    workload: Workload,
+    name: str,
+    check: FlowExpect,
+    operations: Sequence[Operation],
+    faults: Sequence[Period],
+    *,
+    limits_errors: bool,
 ) -> Verdict:
-    """Return the verdict on one `expect` of a flow, over the operations of a `run` block."""
+    """Return the verdict on one `expect` of a flow, over the operations of a `run` block.
+
+    `limits_errors` is true if the scenario has one of the `ERROR_MEASURES`.
+    """
     wanted = describe(check.condition)
     flows = [
         o for o in operations if o.f == name and o.workload == workload.name and kind_of(o) == FLOW
@@ -38,10 +75,67 @@ def flow_verdict(
         # The diagram has one lane for each client, in which a flow would cover its requests.
         proof = _requests_of(first, operations) or [first]
         return violated(wanted, measured, proof, culprits={proof[-1].index}, mark="wrong")
-    if completed := sum(o.succeeded for o in flows):
-        return passed(wanted, f"true in {plural(completed, f'completed `{name}` flow')}")
-    reason = f"the first ended with {flows[0].error}" if flows else "run the load for longer"
-    return inconclusive(wanted, f"no `{name}` flow was completed: {reason}")
+    completed = sum(o.succeeded for o in flows)
+    if not completed:
+        reason = f"the first ended with {flows[0].error}" if flows else "run the load for longer"
+        return inconclusive(wanted, f"no `{name}` flow was completed: {reason}")
+    flow = workload.client.operations[name].action
+    assert isinstance(flow, Flow)
+    position = flow.steps.index(check)
+    reached = [o for o in flows if _has_passed(o, position)]
+    stopped = [o for o in flows if not _has_passed(o, position)]
+    unexplained = _unexplained(stopped, reached, faults)
+    data = {"reached": len(reached), "stopped": len(stopped), "unexplained": len(unexplained)}
+    if len(unexplained) > (len(reached) if limits_errors else 0):
+        first = unexplained[0]
+        measured = (
+            f"{len(unexplained):,} of {plural(len(flows), f'`{name}` flow')} stopped before this "
+            f"`expect` although no fault was active; the first ended with {first.error}"
+        )
+        advice = (
+            "if the service may do that, raise the flow's `within` or the client's `timeout`, or "
+            "state how often with `expect availability >= ...`"
+        )
+        verdict = inconclusive(wanted, measured, **data)
+        return replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
+    measured = f"true in {plural(completed, f'completed `{name}` flow')}"
+    if len(reached) > completed:
+        measured += f" and {len(reached) - completed:,} more"
+    if stopped:
+        measured += f"; {len(stopped):,} stopped before it"
+    return passed(wanted, measured, **data)
+
+
+def _has_passed(flow: Operation, position: int) -> bool:
+    """Return whether a flow got beyond a step."""
+    if STOPPED_AT in flow.extra:
+        return bool(flow.extra[STOPPED_AT] > position)
+    return flow.completed is not None and flow.reply_class not in UNANSWERED
+
+
+def _unexplained(
+    stopped: Sequence[Operation], reached: Sequence[Operation], faults: Sequence[Period]
+) -> list[Operation]:
+    """Return the flows whose end neither a fault nor a deliberate refusal explains.
+
+    A fault explains errors until the system has recovered, which the next successful flow shows.
+    Without such a flow, it explains only that a node is not listening yet.
+    """
+    starts = sorted(o.invoked for o in reached)
+    periods, unrecovered = [], []
+    for fault in faults:
+        if (index := bisect_left(starts, fault.end)) < len(starts):
+            periods.append(Period(fault.start, starts[index]))
+        else:
+            periods.append(fault)
+            unrecovered.append(fault.start)
+    return [
+        o
+        for o in stopped
+        if o.reply_class not in _HARMLESS
+        and not overlaps_any(o.invoked, o.completed or o.invoked, periods)
+        and not (o.reply_class in _NOT_LISTENING and any(at <= o.invoked for at in unrecovered))
+    ]
 
 
 def _requests_of(flow: Operation, operations: Sequence[Operation]) -> list[Operation]:

@@ -12,7 +12,8 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_properties import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.flow_expectations import flow_checks, flow_verdict
+from planc_runtime.engine.loads.delivery_limit import delivery_limit
+from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
@@ -20,7 +21,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -29,16 +32,19 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
+from planc_vocabulary.result_kinds import ResultKind
 
 
 @dataclass(frozen=True, slots=True)
 class LoadRunner:
     """Runner of one workload at a time."""
 
+    config: ScenarioConfig
     topology: Topology
     context: EvalContext
     recorder: Recorder
@@ -57,7 +63,13 @@ class LoadRunner:
         from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
 
         return SubscriptionRunner(
-            self.topology, self.context, self.oplog, self.faults, self.controls, self.client_factory
+            self.topology,
+            self.context,
+            self.oplog,
+            self.faults,
+            self.controls,
+            self.client_factory,
+            delivery_limit(self.config.declaration.body),
         ).subscribed(workloads)
 
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
@@ -65,7 +77,16 @@ class LoadRunner:
         for workload in workloads:
             for name, check in flow_checks(workload):
                 operations = [o for o in self.oplog.history if o.invoked >= since]
-                verdict = flow_verdict(workload, name, check, operations)
+                limited = not ERROR_MEASURES.isdisjoint(names_in(self.config.declaration.body))
+                periods = fault_periods(self.faults)
+                verdict = flow_verdict(
+                    workload, name, check, operations, periods, limits_errors=limited
+                )
+                if verdict.kind is ResultKind.FLOWS_STOPPED and (
+                    delay := self.overload.explain_delay(since)
+                ):
+                    measured = f"{verdict.measured}, {delay}"
+                    verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
                 with self.controls.check(check.location, FlowCheck(workload, name)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 

@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager
 from contextvars import Context
 from dataclasses import dataclass
+from itertools import pairwise
 from math import inf
 from typing import Any
 
@@ -21,6 +22,7 @@ from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import CannotRun
@@ -42,6 +44,10 @@ _SILENCE = 3.0
 """Seconds after which a connection that has been silent since a fault is considered broken."""
 _LINGER = 0.5
 """Seconds to wait for duplicates of the last messages."""
+_INTERRUPTED = (
+    "its stream was closed or refused before it had a position, although no fault was active: "
+    "check the server's log, or give the stream a `resume ... from`"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,6 +108,7 @@ class _Member:
     transport: Transport
     journal: _Journal
     host: Context
+    lifetime: float | None
     deliveries: int = 0
     progressed: float = -inf
     doubt: str | None = None
@@ -116,6 +123,8 @@ class SubscriptionRunner:
     faults: ActiveFaults
     controls: Controller
     client_factory: ClientFactory
+    delivery_limit: float
+    """Seconds that the plan allows a delivery to take. No message is lost before they are over."""
 
     @asynccontextmanager
     async def subscribed(self, workloads: Sequence[Workload]) -> AsyncIterator[None]:
@@ -139,8 +148,9 @@ class SubscriptionRunner:
                 await asyncio.sleep(REGISTRATION)
                 yield
                 await self._drain(members)
+                found = self._subscriptions()
                 for member, task in zip(members, tasks, strict=True):
-                    member.journal.record(END, None, None, member.doubt)
+                    self._end(member, found[member.journal.process])
                     task.cancel()
         except BaseExceptionGroup as errors:
             raise first_error(errors) from None
@@ -190,7 +200,43 @@ class SubscriptionRunner:
                 start=index,
                 lifetime=group.reconnect,
             )
-            yield _Member(subscriber, transport, journal, world.host(host))
+            yield _Member(subscriber, transport, journal, world.host(host), group.reconnect)
+
+    def _subscriptions(self) -> dict[int, Subscription]:
+        return {each.process: each for each in subscriptions(self.oplog.history.operations)[0]}
+
+    def _end(self, member: _Member, subscription: Subscription) -> None:
+        """Record the end of a subscription, with what only the engine knows about its gaps."""
+        if not subscription.missing() and self._was_interrupted(member, subscription):
+            lost = ReplyClass.CONNECTION_LOST
+            member.journal.record(END, None, None, _INTERRUPTED, error_class=lost)
+        else:
+            member.journal.record(END, None, None, member.doubt)
+
+    def _was_interrupted(self, member: _Member, subscription: Subscription) -> bool:
+        """Return whether a subscriber skipped messages for which no fault or lifetime accounts."""
+        if subscription.since == inf or not (skipped := subscription.skipped()):
+            return False
+        periods = fault_periods(self.faults)
+        first = min(each.operation.invoked for each in skipped)
+        is_excused = False
+        for before, after in pairwise(subscription.connections):
+            if after.invoked > subscription.since:
+                break
+            was_open = before.outcome is Outcome.OK
+            # A node may take long to start, so an excuse lasts until the next connection.
+            is_excused = (
+                overlaps_any(before.invoked, after.invoked, periods)
+                or (was_open and after.invoked - before.invoked >= (member.lifetime or inf))
+                or (is_excused and not was_open)
+            )
+            if not is_excused and first < after.invoked + REGISTRATION:
+                return True
+        return False
+
+    @property
+    def _extra_time(self) -> float:
+        return max(0.0, self.delivery_limit - PATIENCE)
 
     async def _drain(self, members: Sequence[_Member]) -> None:
         """Wait until each subscriber has all its messages, or has waited long enough for them."""
@@ -198,13 +244,12 @@ class SubscriptionRunner:
         for member in members:
             member.subscriber.stay()
         while True:
-            found = {each.process: each for each in subscriptions(self.oplog.history.operations)[0]}
-            waiting = False
+            found, waiting = self._subscriptions(), False
             for member in members:
                 subscription, member.doubt = found[member.journal.process], None
                 if subscription.missing():
                     waiting |= self._waits(member, subscription, began)
-            if not waiting or self.context.now() - began > _LONGEST_DRAIN:
+            if not waiting or self.context.now() - began > _LONGEST_DRAIN + self._extra_time:
                 break
             await asyncio.sleep(pause)
             pause = min(2 * pause, 1.0)
@@ -225,8 +270,9 @@ class SubscriptionRunner:
             member.doubt = "its connection has been silent since a fault: let the load run longer"
             if idle >= _SILENCE and subscriber.position is not None:
                 subscriber.reconnect()
-            return idle < 2 * PATIENCE
-        if min(idle, now - subscriber.reachable_since) < PATIENCE:
+            return idle < 2 * PATIENCE + self._extra_time
+        is_early = now - began < self.delivery_limit
+        if is_early or min(idle, now - subscriber.reachable_since) < PATIENCE:
             member.doubt = f"it was still catching up after {_LONGEST_DRAIN:g} s: lower the `rate`"
             return True
         return False

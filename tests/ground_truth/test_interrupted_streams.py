@@ -1,0 +1,45 @@
+"""Subscribers whose streams end early, or whose messages take long."""
+
+import pytest
+
+from .families.plans import plan
+from .runner import verdict_and_reason
+
+pytestmark = pytest.mark.process
+
+CLIENT = 'publish(k, v) POST "/publish/{k}" json { value: v }'
+LOAD = "rate 10/s\n keys 1 uniform\n subscribers 1 of live.feed"
+FEED = 'client live over sse on port gossip { feed(k) GET "/{k}" returns text }'
+RUN = "run traffic for 5s\n"
+DELIVERED = f"{RUN}expect history is at-least-once\n"
+LATENCY = "expect max delivery latency <"
+
+CASES = {
+    "closed streams": ("closes_streams", DELIVERED, "inconclusive", "[stream_interrupted]"),
+    "refused streams": ("refuses_streams", DELIVERED, "inconclusive", "[stream_interrupted]"),
+    "the latency of closed streams": (
+        "closes_streams", f"{RUN}{LATENCY} 1s", "inconclusive", "could not be timed",
+    ),
+    "a stream that a fault closes": (
+        "healthy", "run traffic for 5s { crash n1 for 1s }\n expect history is at-least-once",
+        "passed", "were delivered",
+    ),
+    "a delay within the limit": ("digest", f"{DELIVERED}{LATENCY} 20s", "passed", "all 50"),
+    "a computed limit": (
+        "digest", f"let limit = 20s\n{DELIVERED}{LATENCY} limit", "passed", "all 50",
+    ),
+    "a delay beyond the limit": ("digest", f"{DELIVERED}{LATENCY} 11s", "failed", "lost of 50"),
+    "a loss despite a long limit": (
+        "never_delivers", f"{DELIVERED}{LATENCY} 90s", "failed", "50 lost",
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("behaviour", "body", "verdict", "words"), CASES.values(), ids=CASES)
+def test_the_verdict_and_its_reason(tmp_path, behaviour, body, verdict, words):
+    template = plan("conditional", CLIENT, LOAD, body, declarations=FEED)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+    assert words in reason
