@@ -34,6 +34,8 @@ class Login:
     headers: Callable[[str], Mapping[str, str]]
     needs_token: bool = True
     """False if the login only sets a cookie."""
+    on_rejected: Callable[[], None] = lambda: None
+    """Called when a node rejects a session that it did not create for this very request."""
 
 
 class LoginFailed(NotSent):
@@ -80,12 +82,14 @@ class TokenAuthTransport:
         except Rejected as refusal:
             if not await self._logged_out(refusal) or fresh:
                 raise
+            self._login.on_rejected()
             return await self.ask(endpoint, operation, scope)
         if reply.fields.get("status") not in (UNAUTHORIZED, "UNAUTHENTICATED") or fresh:
             return reply
         # A 401 after a 303 rejects only the follow-up GET. The operation itself took effect.
         applied = getattr(self._inner, "applied", False)
         rejected = not applied and reply.outcome is not Outcome.UNKNOWN
+        self._login.on_rejected()
         await self._inner.close()
         self._inner = None
         return await self.ask(endpoint, operation, scope) if rejected else reply
@@ -94,11 +98,13 @@ class TokenAuthTransport:
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
     ) -> MessageStream:
         """See `StreamingTransport`. After a rejected token, the next attempt logs in again."""
+        fresh = self._inner is None
         await self.prepare(endpoint)
         try:
             stream: MessageStream = await self._inner.subscribe(endpoint, operation, scope)
         except Rejected as refusal:
-            await self._logged_out(refusal)
+            if await self._logged_out(refusal) and not fresh:
+                self._login.on_rejected()
             raise
         return stream
 

@@ -208,7 +208,16 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         config, recorder, oplog, phases, faults, absent_keys, overload_check
     )
     outcome = ScenarioOutcome(
-        config, topology, recorder, oplog, phases, faults, exits, observer, inconclusive
+        config,
+        topology,
+        recorder,
+        oplog,
+        phases,
+        faults,
+        exits,
+        observer,
+        inconclusive,
+        client_factory.second_logins,
     )
 
     # Steps and faults.

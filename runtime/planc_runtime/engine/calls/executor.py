@@ -208,6 +208,8 @@ class CallExecutor:
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
+        if client.token is not None and not idle and self._has_connection(client, host):
+            self._client_factory.second_logins.reconnected.add(client.name)
         connection = idle.pop() if idle else self._connected(client, nodes, host)
         try:
             yield connection
@@ -216,6 +218,9 @@ class CallExecutor:
             await connection.close()
             raise
         idle.append(connection)
+
+    def _has_connection(self, client: Client, host: str) -> bool:
+        return any(idle for key, idle in self._idle.items() if key[:2] == (client, host))
 
     async def http(
         self,

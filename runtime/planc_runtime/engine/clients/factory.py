@@ -21,6 +21,7 @@ from planc_runtime.engine.clients.prepared_requests import (
     protocol_request_builder,
     redis_encoder,
 )
+from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import (
@@ -68,6 +69,7 @@ class ClientFactory:
     user_code: UserCode
     controls: Controller
     certificates: Certificates
+    second_logins: SecondLogins = field(default_factory=SecondLogins)
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
 
     def client_spec(
@@ -131,6 +133,7 @@ class ClientFactory:
                 client.headers, scope.with_names(token=token_value)
             ),
             needs_token=not client.cookies or login.returns is not None,
+            on_rejected=partial(self.second_logins.count_rejection, client.name),
         )
 
     def endpoints(self, client: Client, nodes: Sequence[ClusterNode]) -> list[clients.Endpoint]:

@@ -12,6 +12,7 @@ from typing import Any
 from planc_runtime.checkers import log_exception_parser
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
+from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -263,6 +264,7 @@ class ScenarioOutcome:
     exits: UnexpectedExits
     observer: Observer
     inconclusive: InconclusiveReasons
+    second_logins: SecondLogins
 
     def conclude(self) -> None:
         """Determine the verdict. Failed outranks inconclusive, which outranks passed."""
@@ -374,6 +376,7 @@ class ScenarioOutcome:
         summary.faults = [error.record for error in self.faults.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
+        summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
         summary.not_executed = [
