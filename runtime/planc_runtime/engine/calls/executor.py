@@ -98,6 +98,9 @@ class CallExecutor:
         self._jars: dict[tuple[Client, str], CookieJar] = {}
         """The cookies of each client on each caller host, which outlast its connections."""
 
+    def now(self) -> float:
+        return self._context.now()
+
     async def close(self) -> None:
         for connections in self._idle.values():
             for connection in connections:
@@ -163,7 +166,10 @@ class CallExecutor:
         nodes, host = await self._nodes(client, on), await self._host(origin)
         declared = client.operations.get(operation)
         if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
-            return _unless_violated(await self._flow(client, operation, values, on, origin))
+            flow = self._flow(client, operation, values, on, origin)
+            return _unless_violated(
+                await log_call(self._topology.world, self._oplog, client, operation, values, flow)
+            )
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
             called = log_call(self._topology.world, self._oplog, client, operation, values, called)
@@ -202,6 +208,8 @@ class CallExecutor:
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
+        if client.token is not None and not idle and self._has_connection(client, host):
+            self._client_factory.second_logins.reconnected.add(client.name)
         connection = idle.pop() if idle else self._connected(client, nodes, host)
         try:
             yield connection
@@ -210,6 +218,9 @@ class CallExecutor:
             await connection.close()
             raise
         idle.append(connection)
+
+    def _has_connection(self, client: Client, host: str) -> bool:
+        return any(idle for key, idle in self._idle.items() if key[:2] == (client, host))
 
     async def http(
         self,
