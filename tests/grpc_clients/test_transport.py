@@ -3,25 +3,32 @@
 from __future__ import annotations
 
 import asyncio
+import gzip
 import json
 import random
 import time
+import zlib
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
+from google.protobuf.wrappers_pb2 import FloatValue
 from h2.config import H2Configuration
 from h2.connection import H2Connection
 from h2.errors import ErrorCodes
-from h2.events import StreamEnded
+from h2.events import RequestReceived, SettingsAcknowledged, StreamEnded
+from h2.settings import SettingCodes
 
 from planc.analysis.protobuf.embedding import embed
 from planc_runtime.clients import ClientSpec, Endpoint, connect
+from planc_runtime.clients.grpc import call as calls
 from planc_runtime.clients.grpc.fast_path import FastPath
 from planc_runtime.clients.spec import OperationSpec, ProtocolRequest
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.grpc import messages
 from planc_vocabulary.grpc.schema import find_method
 from planc_vocabulary.grpc.statuses import STATUSES
 from support.grpc_servers import CODES, core_server, go_server, probe_proto
@@ -119,7 +126,7 @@ def test_only_rejections_fail_and_no_status_is_retried(port: int) -> None:
     assert [each.error for each in replies] == [f"{n}: as ordered: 100% é" for n in STATUSES[1:]]
     assert {each.fields["code"] for each in replies if each.outcome is not FAIL} == {
         "CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "ABORTED", "INTERNAL",
-        "UNAVAILABLE", "DATA_LOSS",
+        "UNAVAILABLE", "DATA_LOSS", "OUT_OF_RANGE",
     }  # fmt: skip
     assert OK not in {each.outcome for each in replies}
     assert last.value - first.value == 17
@@ -133,6 +140,8 @@ def test_the_plan_overrides_outcomes_and_a_missing_key_is_a_value(port: int) -> 
 
     assert (absent.outcome, absent.value) == (OK, None)
     assert [each.outcome for each in replies] == [FAIL, FAIL, UNKNOWN]
+    assert call(port, read, {"code": 11})[0].outcome is FAIL
+    assert call(port, operation("Probe.Act", "dequeue"), {"code": 11})[0].outcome is UNKNOWN
 
 
 def test_metadata_and_the_deadline_reach_the_server(port: int) -> None:
@@ -168,6 +177,24 @@ def test_flow_control_holds_across_the_fast_path_and_h2(port: int) -> None:
     entries = [{"key": str(n), "value": "x" * size} for n, size in enumerate(sizes)]
 
     assert [each.value for each in call(port, operation("Probe.Put"), *entries)] == entries
+
+
+def test_a_response_above_the_window_arrives_on_a_used_connection() -> None:
+    with core_server() as port:
+        sizes = [1, 1, 1, 1, 17 << 20, 1, 1]
+        orders = [{"key": "repeat", "value": str(size)} for size in sizes]
+        replies = call(port, operation("Probe.Put"), *orders)
+
+    assert [each.error or len(each.value["value"]) for each in replies] == sizes
+
+
+@pytest.mark.parametrize("coding", ["Gzip", "Deflate"])
+def test_a_compressed_response_is_decoded(coding: str) -> None:
+    entry = {"key": coding, "value": "x" * 200}
+    with core_server() as port:
+        assert [each.value for each in call(port, operation("Probe.Put"), *[entry] * 4)] == [
+            entry
+        ] * 4
 
 
 class TestOnGo:
@@ -226,9 +253,9 @@ def refuse_late(http2: H2Connection, stream: int) -> None:
 
 
 async def scripted(
-    script: Script, warm_up: int, spec: Any = None, request: Any = None
+    script: Script, warm_up: int, spec: Any = None, request: Any = None, times: int = 1
 ) -> tuple[list[Reply], int]:
-    """Serve some ordinary calls, one by the script, and one more. Also return the calls seen."""
+    """Serve some ordinary calls, `times` by the script, and the rest. Also count the calls."""
     seen = 0
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -239,7 +266,8 @@ async def scripted(
             for event in http2.receive_data(data):
                 if isinstance(event, StreamEnded):
                     seen += 1
-                    (script if seen == warm_up + 1 else respond(EMPTY))(http2, event.stream_id)
+                    is_scripted = warm_up < seen <= warm_up + times
+                    (script if is_scripted else respond(EMPTY))(http2, event.stream_id)
             if not http2.inbound_flow_control_window:
                 http2.increment_flow_control_window(65_535)
             writer.write(http2.data_to_send())
@@ -257,8 +285,6 @@ async def scripted(
 @pytest.mark.parametrize(
     ("script", "outcome"),
     [
-        (lambda http2, stream: http2.reset_stream(stream, ErrorCodes.REFUSED_STREAM), FAIL),
-        (go_away(-2), FAIL),
         (go_away(-2, ErrorCodes.INTERNAL_ERROR), UNKNOWN),
         (go_away(0), UNKNOWN),
         (refuse_late, UNKNOWN),
@@ -271,7 +297,9 @@ async def scripted(
         (respond(b"\0\xff\xff\xff\xff"), UNKNOWN),
         (respond(EMPTY, [("grpc-status", "3")]), UNKNOWN),
         (respond(EMPTY, [("grpc-status", "99")]), UNKNOWN),
-        (respond(b"no route", (), [(":status", "404")]), UNKNOWN),
+        (respond(b"no route", (), [(":status", "404")]), FAIL),
+        (respond(b"no upstream", (), [(":status", "503")]), UNKNOWN),
+        (respond(EMPTY, [("grpc-status", "0")], [(":status", "403")]), FAIL),
         (respond(EMPTY, [("grpc-status", "0"), ("x-new", "entry")]), OK),
     ],
 )
@@ -280,6 +308,95 @@ def test_a_call_fails_only_with_proof(script: Script, outcome: Outcome, warm_up:
 
     assert [each.outcome for each in replies] == [OK] * warm_up + [outcome, OK]
     assert seen == warm_up + 2
+
+
+@pytest.mark.parametrize(("times", "outcome"), [(1, OK), (2, FAIL)])
+@pytest.mark.parametrize("goaway", [False, True])
+def test_an_unprocessed_call_is_repeated_once(goaway: bool, times: int, outcome: Outcome) -> None:
+    def refuse(http2: H2Connection, stream: int) -> None:
+        if goaway:
+            http2.close_connection(last_stream_id=max(0, stream - 2))
+        else:
+            http2.reset_stream(stream, ErrorCodes.REFUSED_STREAM)
+
+    replies, seen = asyncio.run(scripted(refuse, 3, times=times))
+
+    assert ([each.outcome for each in replies], seen) == ([OK] * 3 + [outcome, OK], 6)
+
+
+def test_a_401_of_a_proxy_asks_for_a_new_login() -> None:
+    [reply, _], _ = asyncio.run(scripted(respond(b"who?", (), [(":status", "401")]), 0))
+
+    assert (reply.outcome, reply.fields["code"]) == (FAIL, "UNAUTHENTICATED")
+
+
+@pytest.mark.parametrize(
+    ("coding", "data", "wanted"),
+    [
+        ("gzip", gzip.compress(b"\x08") + gzip.compress(b"\x07"), 7),
+        ("gzip", gzip.compress(b"\x08\x07")[:-1], ReplyClass.UNDECODABLE),
+        ("gzip", b"\x08\x07", ReplyClass.UNDECODABLE),
+        ("identity", b"\x08\x07", ReplyClass.UNDECODABLE),
+        ("deflate", zlib.compress(b"\x08\x07" * 100), ReplyClass.ERROR),
+    ],
+    ids=["two members", "truncated", "damaged", "no coding", "too large"],
+)
+def test_only_an_intact_compressed_message_has_a_value(
+    coding: str, data: bytes, wanted: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(calls, "MAX_BUFFERED", 100)
+    message = b"\1" + len(data).to_bytes(4, "big") + data
+    script = respond(message, head=[*HEAD, ("grpc-encoding", coding)])
+
+    [reply, _], _ = asyncio.run(scripted(script, 0))
+
+    assert (reply.value or reply.error_class) == wanted
+
+
+def test_repeated_binary_metadata_is_decoded_value_by_value() -> None:
+    trailers = [("grpc-status", "0"), ("x-bin", "YWI"), ("x-bin", "Y2Q=")]
+
+    [reply, _], _ = asyncio.run(scripted(respond(EMPTY, trailers), 0))
+
+    assert reply.fields["metadata"]["x-bin"] == "ab,cd"
+
+
+@pytest.mark.parametrize("name", ["Host", ":authority"])
+def test_a_call_names_its_authority_and_waits_for_a_free_stream(name: str) -> None:
+    hosts = []
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        http2, limit = H2Connection(H2Configuration(client_side=False)), 0
+        http2.local_settings[SettingCodes.MAX_CONCURRENT_STREAMS] = limit
+        http2.local_settings.acknowledge()
+        http2.initiate_connection()
+        writer.write(http2.data_to_send())
+        while data := await reader.read(1 << 16):
+            for event in http2.receive_data(data):
+                if isinstance(event, SettingsAcknowledged) and not limit:
+                    http2.update_settings({SettingCodes.MAX_CONCURRENT_STREAMS: (limit := 1)})
+                elif isinstance(event, RequestReceived):
+                    hosts.extend(v for k, v in event.headers if k in (b"host", b":authority"))
+                elif isinstance(event, StreamEnded):
+                    respond(EMPTY)(http2, event.stream_id)
+            writer.write(http2.data_to_send())
+        writer.close()
+
+    async def run() -> list[Reply]:
+        async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+            spec = operation("Probe.Act", metadata={name: "shop.example"})
+            port = server.sockets[0].getsockname()[1]
+            return await invoke(port, spec, {}, {}, {}, headers={"host": "other.example"})
+
+    assert [each.error for each in asyncio.run(run())] == [None] * 3
+    assert hosts == [b"shop.example"] * 3
+
+
+@pytest.mark.parametrize("number", [0.1, -3.14159, 1e11, 2**30, 1e-30, 0.33333334, 3.4e38, 0])
+def test_a_float_comes_back_as_it_was_written(number: float) -> None:
+    single = FloatValue.DESCRIPTOR
+
+    assert messages.decode(single, messages.encode(single, number)) == number
 
 
 def test_the_fast_path_respects_a_window_that_opens_late() -> None:

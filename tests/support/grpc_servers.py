@@ -51,7 +51,12 @@ class _Probe:
     def Echo(self, request: Any, context: Any) -> Any:
         return request
 
-    Put = Echo
+    def Put(self, entry: Any, context: Any) -> Any:
+        if entry.key == "repeat":
+            entry.value = "x" * int(entry.value)
+        elif entry.key in ("Gzip", "Deflate"):
+            context.set_compression(grpc.Compression[entry.key])
+        return entry
 
     def Describe(self, request: Any, context: Any) -> Any:
         return wrappers_pb2.StringValue(value=json_format.MessageToJson(request))

@@ -7,6 +7,8 @@ instead of base64, 64-bit integers and durations are numbers, and default values
 from __future__ import annotations
 
 import json
+import math
+import struct
 from collections.abc import Callable, Mapping
 from functools import cache, partial
 from typing import Any
@@ -28,6 +30,7 @@ _INTEGER_RANGES = {
     FieldDescriptor.CPPTYPE_UINT64: range(2**64),
 }
 _MAX_QUOTED = 40
+_FLOAT = struct.Struct("f")
 
 
 class BadValue(ValueError):
@@ -208,7 +211,8 @@ def _from_message(value: Any) -> Any:
 
 def _from_well_known(message: Descriptor, value: Any) -> Any:
     if message.file.name == _WRAPPERS:
-        return _from_bytes(value.value) if isinstance(value.value, bytes) else value.value
+        convert = _readers(message)[0][1]
+        return value.value if convert is None else convert(value.value)
     if message.full_name == _DURATION:
         return value.ToNanoseconds() / 1e9
     try:
@@ -246,7 +250,21 @@ def _element_reader(field: Descriptor) -> Convert | None:
     if field.enum_type is not None:
         names = {each.number: each.name for each in reversed(field.enum_type.values)}
         return lambda number: names.get(number, number)
+    if field.type == FieldDescriptor.TYPE_FLOAT:
+        return _from_float
     return _from_bytes if field.type == FieldDescriptor.TYPE_BYTES else None
+
+
+def _from_float(value: float) -> float:
+    """Return the shortest decimal number that a 32-bit float stands for, such as 0.1.
+
+    An integer of more than six significant digits stays exact, as 2**30 must.
+    """
+    for digits in (6,) if value.is_integer() or not math.isfinite(value) else (6, 7, 8, 9):
+        short = float(f"{value:.{digits}g}")
+        if _FLOAT.pack(short) == _FLOAT.pack(value):
+            return short
+    return value
 
 
 def _from_bytes(value: bytes) -> str:

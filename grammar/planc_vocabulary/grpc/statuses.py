@@ -10,15 +10,17 @@ STATUSES = (
 REJECTIONS = frozenset(
     {
         "INVALID_ARGUMENT", "NOT_FOUND", "ALREADY_EXISTS", "PERMISSION_DENIED",
-        "FAILED_PRECONDITION", "OUT_OF_RANGE", "UNIMPLEMENTED", "UNAUTHENTICATED",
+        "FAILED_PRECONDITION", "UNIMPLEMENTED", "UNAUTHENTICATED",
     }
 )  # fmt: skip
 """The statuses with which a server rejects a request before it acts.
 
 UNAVAILABLE is missing, because proxies and consensus systems return it for requests that they have
-already forwarded. RESOURCE_EXHAUSTED also reports a response that is too large, and ABORTED work
-that stopped halfway.
+already forwarded. RESOURCE_EXHAUSTED also reports a response that is too large, as OUT_OF_RANGE
+does in tonic, and ABORTED reports work that stopped halfway.
 """
+READ_REJECTIONS = REJECTIONS | {"OUT_OF_RANGE"}
+"""The statuses with which a server rejects a read."""
 
 HEALTH, HEALTH_CHECK = "health", "grpc.health.v1.Health/Check"
 """The short and the full name of the standard health check."""

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 FieldPath = tuple[str | None, ...]
 _MODULES = ("h2", "grpc_tools")
-_METADATA_NAME = re.compile(r"(?!grpc-)[0-9a-z_.-]+", re.IGNORECASE)
+_METADATA_NAME = re.compile(r":authority|(?!grpc-)[0-9a-z_.-]+", re.IGNORECASE)
 
 
 def resolve(node: n.GrpcCall, context: RequestContext) -> m.ProtocolRequest:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import struct
+import zlib
 from collections import deque
 from collections.abc import Iterable, Mapping
 from urllib.parse import unquote
@@ -17,6 +18,9 @@ MAX_BUFFERED = 64 << 20
 """The maximum size of a message in bytes, and of all messages that one operation returns."""
 _PREFIX = struct.Struct("!BI")
 _STATUS_BY_NUMBER = {str(number): name for number, name in enumerate(STATUSES)}
+_PROXY_REJECTIONS = {"401": "UNAUTHENTICATED", "403": "PERMISSION_DENIED", "404": "UNIMPLEMENTED"}
+"""The part of gRPC's mapping of HTTP statuses in which a proxy has not forwarded the call."""
+_WINDOW_BITS = {"gzip": 16 + zlib.MAX_WBITS, "deflate": zlib.MAX_WBITS}
 
 
 class BrokenResponse(NoResponse):
@@ -28,6 +32,14 @@ class BrokenResponse(NoResponse):
         self.error_class = ReplyClass.ERROR
 
 
+class UndecodableMessage(BrokenResponse):
+    """A message has arrived, but its content is unknown and may be corrupt."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.error_class = ReplyClass.UNDECODABLE
+
+
 class NotProcessed(NoResponse):
     """The server guarantees that it did not process the call (RFC 9113, 8.7)."""
 
@@ -37,6 +49,25 @@ class NotProcessed(NoResponse):
 
 def frame_messages(messages: Iterable[bytes]) -> bytes:
     return b"".join([_PREFIX.pack(0, len(each)) + each for each in messages])
+
+
+def _decompressed(message: bytes, coding: str) -> bytes:
+    """Raises BrokenResponse. grpcio compresses even if the client has offered no coding."""
+    if coding not in _WINDOW_BITS:
+        raise UndecodableMessage(f"a message is compressed, and its coding is {coding!r}")
+    content = b""
+    while message:  # A gzip stream can have several members.
+        decoder = zlib.decompressobj(_WINDOW_BITS[coding])
+        try:
+            content += decoder.decompress(message, MAX_BUFFERED + 1 - len(content))
+        except zlib.error:
+            raise UndecodableMessage(f"a message is not valid {coding}") from None
+        if len(content) > MAX_BUFFERED:
+            raise BrokenResponse(f"a message is larger than {MAX_BUFFERED >> 20} MiB")
+        if not decoder.eof:
+            raise UndecodableMessage(f"a message is not valid {coding}")
+        message = decoder.unused_data
+    return content
 
 
 class Call:
@@ -73,9 +104,10 @@ class Call:
         return None
 
     def add_headers(self, headers: Headers) -> None:
+        if self.ended:
+            return
         if self.headers is None and headers.get(":status") != "200":
-            # Only a proxy responds in this way, and it may have forwarded the call.
-            self.end(BrokenResponse(f"HTTP status {headers.get(':status')} instead of gRPC"))
+            self._end_by_proxy(headers)
         elif self.headers is None and not headers.get(
             "content-type", "application/grpc"
         ).startswith("application/grpc"):
@@ -89,15 +121,21 @@ class Call:
         while len(partial) >= _PREFIX.size and not self.ended:
             compressed, size = _PREFIX.unpack_from(partial)
             end = _PREFIX.size + size
-            if compressed:
-                self.end(BrokenResponse("a message is compressed, which was not negotiated"))
-            elif size > MAX_BUFFERED:
+            if size > MAX_BUFFERED:
                 self.end(BrokenResponse(f"a message is larger than {MAX_BUFFERED >> 20} MiB"))
             elif len(partial) < end:
                 return
             else:
-                self.messages.append(bytes(partial[_PREFIX.size : end]))
+                message = bytes(partial[_PREFIX.size : end])
                 del partial[:end]
+                if compressed:
+                    coding = (self.headers or {}).get("grpc-encoding", "identity")
+                    try:
+                        message = _decompressed(message, coding)
+                    except BrokenResponse as error:
+                        self.end(error)
+                        return
+                self.messages.append(message)
                 self._wake()
 
     def end(self, error: Exception | None = None) -> None:
@@ -109,6 +147,17 @@ class Call:
             error = BrokenResponse("the call ended inside a message")
         self.ended, self.error = True, error
         self._wake()
+
+    def _end_by_proxy(self, headers: Headers) -> None:
+        """End a call that got an HTTP error, with which only a proxy responds."""
+        status = headers.get(":status", "")
+        reason = f"HTTP status {status} instead of gRPC"
+        if status in _PROXY_REJECTIONS and "grpc-status" not in headers:
+            number = STATUSES.index(_PROXY_REJECTIONS[status])
+            self.headers = {"grpc-status": str(number), "grpc-message": reason}
+            self.end()
+        else:
+            self.end(BrokenResponse(reason))
 
     def _wake(self) -> None:
         if self._waiter is not None and not self._waiter.done():

@@ -74,7 +74,9 @@ class GrpcConnection(asyncio.Protocol):
         self.ready: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.usable = False
         """True if the connection can carry another call."""
-        self.origin: RequestHeaders = (
+        self.accepts_calls = asyncio.Event()
+        """Clear while the server allows no streams, which is temporary (RFC 9113, 6.5.2)."""
+        self._origin: RequestHeaders = (
             (":method", "POST"),
             (":scheme", endpoint.scheme),
             (":authority", host_port(endpoint.address, endpoint.port)),
@@ -96,10 +98,13 @@ class GrpcConnection(asyncio.Protocol):
     def start(
         self, headers: RequestHeaders, body: bytes, *, unary: bool = False, keep_open: bool = False
     ) -> Call:
-        """Send a request. With `keep_open`, the request stream stays open."""
+        """Send a request. With `keep_open`, the request stream stays open.
+
+        If the first header is `:authority`, it replaces the node's address.
+        """
         call = self._call = Call(self._http2.get_next_available_stream_id())
         self.usable = call.stream < _LAST_STREAM
-        headers = self.origin + headers
+        headers = (self._origin[:-1] if headers[0][0] == ":authority" else self._origin) + headers
         if unary and (frames := self._fast_path.request(call, headers, body)) is not None:
             self._transport.write(self._acknowledgements + frames)
             self._acknowledgements = b""
@@ -162,6 +167,7 @@ class GrpcConnection(asyncio.Protocol):
         frames.
         """
         self.usable = False
+        self.accepts_calls.set()
         call, graceful = self._call, payload[4:8] == bytes(4)
         last_processed = int.from_bytes(payload[:4], "big") & 0x7FFF_FFFF
         if call is not None and call.stream > last_processed:
@@ -171,9 +177,14 @@ class GrpcConnection(asyncio.Protocol):
 
     def _on_event(self, event: events.Event) -> None:
         call = self._call
-        if isinstance(event, events.RemoteSettingsChanged) and not self.ready.done():
-            self.usable = True
-            self.ready.set_result(None)
+        if isinstance(event, events.RemoteSettingsChanged):
+            if not self.ready.done():
+                self.usable = True
+                self.ready.set_result(None)
+            if self._http2.remote_settings.max_concurrent_streams:
+                self.accepts_calls.set()
+            else:
+                self.accepts_calls.clear()
         if isinstance(event, events.DataReceived):
             self._http2.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
         if call is None or getattr(event, "stream_id", None) != call.stream:
@@ -224,6 +235,7 @@ class GrpcConnection(asyncio.Protocol):
 
     def connection_lost(self, error: Exception | None) -> None:
         transport, self._transport, self.usable = self._transport, None, False
+        self.accepts_calls.set()
         if transport is not None:
             transport.abort()
         if not isinstance(error, NotSent | NoResponse):

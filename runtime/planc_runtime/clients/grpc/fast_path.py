@@ -23,6 +23,8 @@ _FRAME = struct.Struct("!IBI")
 _INDEXED_FIELDS = bytes(range(0x81, 0xFF))
 """The one-byte references to a table entry (RFC 7541, 6.1)."""
 _ACKNOWLEDGE_AFTER = 1 << 20
+_MAX_HELD = 1 << 20
+"""The size from which h2 takes over a response, because only h2 opens the window during a call."""
 _MAX_KNOWN_BLOCKS = 64
 
 
@@ -56,6 +58,7 @@ class FastPath:
         self._request: tuple[RequestHeaders, bytes] = ((), b"")
         self._held: list[bytes] = []
         """The frames of the response so far: its headers, and then its data."""
+        self._held_size = 0
         self._first: Headers = {}
         self._known: dict[bytes, Headers] = {}
         self._unacknowledged = 0
@@ -76,7 +79,7 @@ class FastPath:
         if max(len(body), len(block)) > min(self._limit, http2.outbound_flow_control_window):
             return None
         http2.outbound_flow_control_window -= len(body)
-        self._call, self._request, self._held = call, (headers, body), []
+        self._call, self._request, self._held, self._held_size = call, (headers, body), [], 0
         frames = frame(HEADERS, _END_HEADERS, call.stream, block)
         frames += frame(DATA, _END_STREAM, call.stream, body)
         if self._unacknowledged >= _ACKNOWLEDGE_AFTER:
@@ -98,8 +101,9 @@ class FastPath:
             return b""
         if stream != call.stream:
             return None
-        if kind == DATA and not flags and self._held:
+        if kind == DATA and not flags and self._held and self._held_size < _MAX_HELD:
             self._held.append(data)
+            self._held_size += size_and_kind >> 8
             return b""
         if kind != HEADERS or (fields := self._fields(payload)) is None:
             return None
@@ -137,8 +141,8 @@ class FastPath:
         self._http2.highest_outbound_stream_id = call.stream
         if self._held:
             call.add_headers(self._first)
+        self._unacknowledged += self._held_size
         for data in self._held[1:]:
-            self._unacknowledged += len(data) - HEADER_SIZE
             call.add_data(data[HEADER_SIZE:])
         call.add_headers(trailers)
         call.end()

@@ -12,11 +12,13 @@ from http import HTTPStatus
 from typing import Any
 
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
+from planc_runtime.clients.flow_steps import READ_ONLY
 from planc_runtime.clients.grpc.call import (
     MAX_BUFFERED,
     BrokenResponse,
     Call,
     NotProcessed,
+    UndecodableMessage,
     frame_messages,
 )
 from planc_runtime.clients.grpc.connection import GrpcConnection, connect
@@ -33,7 +35,7 @@ from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.grpc import messages, schema
 from planc_vocabulary.grpc.repeated import Repeated
-from planc_vocabulary.grpc.statuses import REJECTIONS
+from planc_vocabulary.grpc.statuses import READ_REJECTIONS, REJECTIONS
 
 CONNECT_TIMEOUT = 1.0
 """Seconds after which a silent node is given up, so that another one can be tried."""
@@ -56,7 +58,10 @@ class GrpcTransport:
     async def prepare(self, endpoint: Endpoint) -> None:
         await self._connection(endpoint)
 
-    async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+    async def ask(
+        self, endpoint: Endpoint, operation: OperationSpec, scope: Scope, *, repeat: bool = True
+    ) -> Reply:
+        """With `repeat`, a call that the server has provably not processed is sent once more."""
         self.sent = False
         request, method = await self._request(endpoint, operation, scope)
         headers, bodies = self._encode(request, method, self._spec.timeout)
@@ -85,6 +90,9 @@ class GrpcTransport:
                 if fields["code"] == "OK":
                     _check_complete(request, method, len(received))
         except NotProcessed as refusal:
+            if repeat:
+                # gRPC libraries hide this from the application in the same way (gRFC A6).
+                return await self.ask(endpoint, operation, scope, repeat=False)
             return Reply(Outcome.FAIL, error=refusal.word, error_class=refusal.error_class)
         fields["metadata"] = _metadata(call)
         return self._reply(operation, scope, fields, partial=bool(received) or len(bodies) > 1)
@@ -130,7 +138,8 @@ class GrpcTransport:
         if code == "OK":
             return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
         declared = code in spec.fail_on or code in spec.unknown_on
-        rejected = code in spec.fail_on or (code in REJECTIONS and not declared and not partial)
+        rejections = READ_REJECTIONS if operation.verb in READ_ONLY else REJECTIONS
+        rejected = code in spec.fail_on or (code in rejections and not declared and not partial)
         fields["status"] = code
         if code == "NOT_FOUND" and rejected and not declared and operation.verb in READING_VERBS:
             # As a failure, this read would hide a lost write from the checkers.
@@ -155,6 +164,10 @@ class GrpcTransport:
             await self.drop(endpoint)
             known = await connect(endpoint, self._connect_timeout)
             self._connections[endpoint.node] = known
+        if not known.accepts_calls.is_set():
+            await known.accepts_calls.wait()
+            if not known.usable:
+                raise NotSent("the server closed the connection before it allowed a call")
         return known
 
     async def _request(
@@ -260,6 +273,11 @@ def _request_headers(path: str, metadata: RequestHeaders, timeout: float | None)
         headers["grpc-timeout"] = f"{math.ceil(count)}{unit}"
     for written, value in metadata:
         name = written.lower()
+        if name in ("host", ":authority") and value.isascii() and value.isprintable():
+            # HTTP/2 has no Host header beside a different authority (RFC 9113, 8.3.1).
+            headers.pop(":authority", None)
+            headers = {":authority": value, **headers}
+            continue
         if name.endswith("-bin"):
             value = base64.b64encode(value.encode("utf-8", "surrogateescape")).decode().rstrip("=")
         if not _METADATA_NAME.fullmatch(name) or not (value.isascii() and value.isprintable()):
@@ -277,19 +295,19 @@ def _metadata(call: Call) -> dict[str, str]:
 
 
 def _from_base64(value: str) -> str:
+    """Decode each value of a repeated name by itself."""
     try:
-        return base64.b64decode(value + "==").decode("utf-8", "surrogateescape")
+        parts = [base64.b64decode(each + "==") for each in value.split(",")]
     except ValueError:
         return value
+    return b",".join(parts).decode("utf-8", "surrogateescape")
 
 
 def _decode(method: Method, data: bytes) -> Any:
     try:
         return messages.decode(method.response, data)
     except messages.BadValue:
-        broken = BrokenResponse(f"the message is not a `{method.response.full_name}`")
-        broken.error_class = ReplyClass.UNDECODABLE
-        raise broken from None
+        raise UndecodableMessage(f"the message is not a `{method.response.full_name}`") from None
 
 
 def _holds(request: ProtocolRequest, scope: Scope) -> bool:
