@@ -74,7 +74,7 @@ PROTOCOLS: dict[str, Protocol] = {
                  settings=frozenset({"connect", "isolation"}),
                  error_codes=r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
         Protocol("grpc", "a gRPC call", "read(k) grpc Store.Get { key: k }", ("grpc",),
-                 ("message", "messages", "code", "details", "metadata"),
+                 ("message", "messages", "code", "details", "error_details", "metadata"),
                  "planc_runtime.clients.grpc.transport:GrpcTransport", needs_port=True,
                  error_codes="|".join(STATUSES[1:]), error_names=STATUSES[1:],
                  text_fields=("code", "details"), streams=True, module="h2", extra="grpc"),

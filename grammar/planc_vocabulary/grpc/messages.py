@@ -17,6 +17,7 @@ from google.protobuf import json_format, message_factory
 from google.protobuf.descriptor import FieldDescriptor
 from google.protobuf.message import Error as ProtobufError
 
+from planc_vocabulary.grpc.any_types import AnyTypes
 from planc_vocabulary.grpc.repeated import Repeated
 from planc_vocabulary.grpc.schema import Descriptor, find_field, has_json_form, is_map
 
@@ -55,6 +56,20 @@ def decode(message: Descriptor, data: bytes) -> Any:
         raise BadValue(str(error)) from None
 
 
+def decode_error_details(beside: Descriptor, data: bytes) -> list[Any]:
+    """Parse a `google.rpc.Status` with the schema of another message. Raises BadValue."""
+    types = _types_of(beside)
+    try:
+        status = _class_of(types.FindMessageTypeByName("google.rpc.Status")).FromString(data)
+        return [_from_json_form(each, types) for each in status.details]
+    except (ProtobufError, json_format.Error, AttributeError, TypeError, ValueError) as error:
+        raise BadValue(str(error)) from None
+
+
+def _types_of(message: Descriptor) -> Any:
+    return AnyTypes(message.file.pool)
+
+
 @cache
 def _class_of(message: Descriptor) -> Any:
     return message_factory.GetMessageClass(message)
@@ -90,7 +105,7 @@ def _to_well_known(message: Descriptor, value: Any) -> Any:
         result.FromNanoseconds(round(value * 1e9))
     else:
         try:
-            json_format.ParseDict(value, result, descriptor_pool=message.file.pool)
+            json_format.ParseDict(value, result, descriptor_pool=_types_of(message))
         except (json_format.Error, AttributeError, KeyError) as error:
             raise BadValue(f"not a valid `{message.full_name}`: {error}") from None
     return result
@@ -215,9 +230,13 @@ def _from_well_known(message: Descriptor, value: Any) -> Any:
         return value.value if convert is None else convert(value.value)
     if message.full_name == _DURATION:
         return value.ToNanoseconds() / 1e9
+    return _from_json_form(value, _types_of(message))
+
+
+def _from_json_form(value: Any, types: Any) -> Any:
     try:
         found = json_format.MessageToDict(
-            value, preserving_proto_field_name=True, descriptor_pool=message.file.pool
+            value, preserving_proto_field_name=True, descriptor_pool=types
         )
     except TypeError:
         # The schema lacks the type inside this Any.

@@ -53,7 +53,7 @@ def embed(method: Descriptor, proto: ProtoFiles) -> str:
     if _ANY in used:
         # An Any can contain every message.
         files = (service.file.pool.FindFileByName(each.name) for each in proto.files)
-        own = (each for each in files if not each.name.startswith("google/"))
+        own = (each for each in files if not each.name.startswith("google/protobuf/"))
         used |= _reachable(each for file in own for each in file.message_types_by_name.values())
     wanted = {service.file.name, *(each.file.name for each in used.values())}
     result = descriptor_pb2.FileDescriptorSet()

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any
 
@@ -13,6 +14,7 @@ from google.protobuf.message import DecodeError
 from google.protobuf.unknown_fields import UnknownFieldSet
 
 from planc_vocabulary.grpc import schema
+from planc_vocabulary.grpc.any_types import AnyTypes
 from planc_vocabulary.grpc.schema import Descriptor, SchemaError
 
 Exchange = Callable[[str, bytes], Awaitable[bytes | None]]
@@ -25,6 +27,7 @@ _REFLECTION_PATHS = tuple(
 # Field numbers of ServerReflectionRequest and ServerReflectionResponse.
 _FILE_BY_NAME, _FILE_WITH_SYMBOL, _LIST_SERVICES = 3, 4, 7
 _FILES, _SERVICES = 4, 6
+_ANY_FILE = "google/protobuf/any.proto"
 _NAME_THE_FILE = 'name its .proto file, as in `over grpc "service.proto"`'
 
 
@@ -35,6 +38,16 @@ class Method:
     response: Descriptor
     client_streaming: bool
     server_streaming: bool
+    reflection: Reflection | None = None
+    """Set if the descriptors came from the server and use `Any`, whose types they may lack."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reflection:
+    path: str
+    files: tuple[bytes, ...]
+    requested: frozenset[str] = frozenset()
+    """The types of `Any` values that the server has been asked for."""
 
 
 def _method(name: str, files: list[descriptor_pb2.FileDescriptorProto]) -> Method:
@@ -57,34 +70,74 @@ def embedded_method(name: str, descriptors: str) -> Method:
 
 async def reflected_method(name: str, exchange: Exchange) -> Method:
     """Ask a server for the descriptors of a method. Raises SchemaError."""
-    try:
+    service = schema.split_method(name)[0]
+    with _valid_responses():
         for path in _REFLECTION_PATHS:
             if (listing := await exchange(path, _request(_LIST_SERVICES, "*"))) is not None:
                 break
         else:
             raise SchemaError("the server does not offer gRPC reflection", _NAME_THE_FILE)
         known = [each.decode() for each in _fields(listing, _SERVICES, 1, 1)]
-        service = schema.find_service(schema.split_method(name)[0], known)
-        files: dict[str, bytes] = {}
-        pending, requested = [_request(_FILE_WITH_SYMBOL, service)], set(schema.BUNDLED)
-        while pending:
-            imports: list[str] = []
-            for data in _fields(await exchange(path, pending.pop()) or b"", _FILES, 1):
-                file = descriptor_pb2.FileDescriptorProto.FromString(data)
-                files[file.name] = data
-                imports += file.dependency
-            for each in imports:
-                if each not in files and each not in requested:
-                    requested.add(each)
-                    pending.append(_request(_FILE_BY_NAME, each))
-    except (DecodeError, UnicodeDecodeError, TypeError):
+        try:
+            service = schema.find_service(service, known)
+        except SchemaError:
+            # A server can describe services that it does not list.
+            if not (files := await _files_with([service], (), path, exchange)):
+                raise
+        else:
+            files = await _files_with([service], (), path, exchange)
+    return _linked_method(name, Reflection(path, files))
+
+
+async def with_types_in(value: Any, method: Method, exchange: Exchange) -> Method:
+    """Return a method that also knows the types of the `Any` values in a request or response.
+
+    The result is the same object if there was nothing to ask for. Raises SchemaError.
+    """
+    if (known := method.reflection) is None:
+        return method
+    missing = set(AnyTypes(method.request.file.pool).missing_in(value)) - known.requested
+    if not missing:
+        return method
+    with _valid_responses():
+        files = await _files_with(sorted(missing), known.files, known.path, exchange)
+    reflection = Reflection(known.path, files, known.requested | missing)
+    return _linked_method(method.path.removeprefix("/"), reflection)
+
+
+@contextmanager
+def _valid_responses() -> Iterator[None]:
+    try:
+        yield
+    except (DecodeError, UnicodeError, TypeError):
         raise SchemaError("the server's reflection response is invalid", _NAME_THE_FILE) from None
-    return _linked_method(name, tuple(sorted(files.values())))
+
+
+async def _files_with(
+    symbols: Iterable[str], known: Iterable[bytes], path: str, exchange: Exchange
+) -> tuple[bytes, ...]:
+    """Return the known files, those that define some symbols, and their imports."""
+    files = {descriptor_pb2.FileDescriptorProto.FromString(each).name: each for each in known}
+    pending = [_request(_FILE_WITH_SYMBOL, each) for each in symbols]
+    requested = set(schema.BUNDLED)
+    while pending:
+        imports: list[str] = []
+        for data in _fields(await exchange(path, pending.pop()) or b"", _FILES, 1):
+            file = descriptor_pb2.FileDescriptorProto.FromString(data)
+            files[file.name] = data
+            imports += file.dependency
+        for each in imports:
+            if each not in files and each not in requested:
+                requested.add(each)
+                pending.append(_request(_FILE_BY_NAME, each))
+    return tuple(sorted(files.values()))
 
 
 @lru_cache(maxsize=1024)
-def _linked_method(name: str, files: tuple[bytes, ...]) -> Method:
-    return _method(name, [descriptor_pb2.FileDescriptorProto.FromString(each) for each in files])
+def _linked_method(name: str, reflection: Reflection) -> Method:
+    files = [descriptor_pb2.FileDescriptorProto.FromString(each) for each in reflection.files]
+    has_any = any(_ANY_FILE in each.dependency for each in files)
+    return replace(_method(name, files), reflection=reflection if has_any else None)
 
 
 def _request(number: int, text: str) -> bytes:

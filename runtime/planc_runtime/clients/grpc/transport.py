@@ -7,6 +7,7 @@ import base64
 import math
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import lru_cache, partial
 from http import HTTPStatus
 from typing import Any
@@ -23,7 +24,12 @@ from planc_runtime.clients.grpc.call import (
 )
 from planc_runtime.clients.grpc.connection import GrpcConnection, connect
 from planc_runtime.clients.grpc.fast_path import RequestHeaders
-from planc_runtime.clients.grpc.methods import Method, embedded_method, reflected_method
+from planc_runtime.clients.grpc.methods import (
+    Method,
+    embedded_method,
+    reflected_method,
+    with_types_in,
+)
 from planc_runtime.clients.outcome import absent_reply, build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, ProtocolRequest, Scope
 from planc_runtime.clients.status_classes import class_of_status
@@ -75,13 +81,15 @@ class GrpcTransport:
         )
         received = Repeated()
         fields: dict[str, Any] = {"code": "OK", "details": "", "messages": received}
-        size = 0
+        size, encoded = 0, []
         try:
             while (data := await call.receive()) is not None:
                 if (size := size + len(data)) > MAX_BUFFERED:
                     raise BrokenResponse(f"the stream is longer than {MAX_BUFFERED >> 20} MiB")
                 fields["message"] = _decode(method, data)
                 received.append(fields["message"])
+                if method.reflection is not None:
+                    encoded.append(data)
                 if request.until is not None and _holds(request, {**fields, **scope}):
                     connection.cancel(call)
                     break
@@ -94,7 +102,15 @@ class GrpcTransport:
                 # gRPC libraries hide this from the application in the same way (gRFC A6).
                 return await self.ask(endpoint, operation, scope, repeat=False)
             return Reply(Outcome.FAIL, error=refusal.word, error_class=refusal.error_class)
-        fields["metadata"] = _metadata(call)
+        if encoded:
+            # The call has ended, so a failure of reflection must not change its outcome.
+            with suppress(NotSent, CannotRun):
+                wider = await self._learn(endpoint, operation, request, received)
+                if wider is not method:
+                    received[:] = [_decode(wider, each) for each in encoded]
+                    fields["message"] = received[-1]
+        metadata = fields["metadata"] = _metadata(call)
+        fields["error_details"] = _error_details(method, metadata) if metadata else []
         return self._reply(operation, scope, fields, partial=bool(received) or len(bodies) > 1)
 
     async def subscribe(
@@ -188,7 +204,21 @@ class GrpcTransport:
             except schema.SchemaError as error:
                 raise _plan_error(request, error.message, error.help) from None
             self._methods[operation.name] = method
-        return request, self._methods[operation.name]
+        if (method := self._methods[operation.name]).reflection is not None:
+            method = await self._learn(endpoint, operation, request, request.arguments[1])
+        return request, method
+
+    async def _learn(
+        self, endpoint: Endpoint, operation: OperationSpec, request: ProtocolRequest, value: Any
+    ) -> Method:
+        """Return the operation's method after reflection of the unknown `Any` types in a value."""
+        exchange = partial(self._reflect, endpoint, request)
+        try:
+            method = await with_types_in(value, self._methods[operation.name], exchange)
+        except schema.SchemaError as error:
+            raise _plan_error(request, error.message, error.help) from None
+        self._methods[operation.name] = method
+        return method
 
     async def _reflect(
         self, endpoint: Endpoint, request: ProtocolRequest, path: str, message: bytes
@@ -292,6 +322,17 @@ def _metadata(call: Call) -> dict[str, str]:
         for name, value in (call.headers or {}).items()
         if name not in _PROTOCOL_HEADERS
     }
+
+
+def _error_details(method: Method, metadata: Mapping[str, str]) -> list[Any]:
+    """Return the details of the status. Damaged ones are left out, because the status stands."""
+    if (status := metadata.get("grpc-status-details-bin")) is None:
+        return []
+    try:
+        data = status.encode("utf-8", "surrogateescape")
+        return messages.decode_error_details(method.response, data)
+    except messages.BadValue:
+        return []
 
 
 def _from_base64(value: str) -> str:
