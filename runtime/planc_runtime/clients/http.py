@@ -109,7 +109,12 @@ class HttpTransport:
             ):
                 break
             redirect = redirect_target(
-                request, response.status, response.headers, endpoint, self._nodes
+                request,
+                response.status,
+                response.headers,
+                endpoint,
+                self._nodes,
+                self._spec.headers,
             )
             if redirect is None:
                 break

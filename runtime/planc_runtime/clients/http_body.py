@@ -41,7 +41,9 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
     """
     fields: dict[str, Any] = {"status": response.status, "code": response.status}
     if used_names is None or "headers" in used_names:
-        fields["headers"] = Headers(response.headers)
+        headers = fields["headers"] = Headers(response.headers)
+        if (cookies := headers.get("set-cookie")) is not None:
+            headers["set-cookie"] = str(cookies)  # The values of a plan have exact types.
     wanted = _BODY_FIELDS if used_names is None else _BODY_FIELDS & used_names
     if not wanted:
         return fields

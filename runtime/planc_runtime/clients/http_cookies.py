@@ -9,11 +9,13 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from math import inf
 from typing import NamedTuple
 
+from planc_runtime.clients.http_cookie_dates import parse_cookie_date
+from planc_runtime.clients.http_parser import CookieLines
 from planc_runtime.clients.spec import HttpRequest
 
 NODES = ""
@@ -22,9 +24,8 @@ MAX_COOKIES = 180
 MAX_SIZE = 4096
 """The limits of browsers. A larger cookie is ignored, and the oldest one is evicted."""
 
-_NEXT_COOKIE = re.compile(r", (?=[^;,=\s]+=)")
 _CONTROL = re.compile(r"[\x00-\x08\x0a-\x1f\x7f]")
-_MAX_AGE = re.compile(r"-?[0-9]{1,18}")
+_MAX_AGE = re.compile(r"-?[0-9]+")
 
 
 class _Cookie(NamedTuple):
@@ -50,7 +51,7 @@ class CookieJar:
         """Store the cookies that the response to a request target sets."""
         if (joined := headers.get("set-cookie")) is None:
             return
-        for line in _lines(joined):
+        for line in joined.lines if isinstance(joined, CookieLines) else (joined,):
             self._set(line, headers.get("date"), _path_of(target), host)
         self._refresh()
 
@@ -91,13 +92,14 @@ class CookieJar:
         if not (name and equals) or len(name + value) > MAX_SIZE or _CONTROL.search(pair):
             return
         pairs = (each.partition("=") for each in rest)
-        attributes = {key.strip().lower(): text.strip() for key, _, text in pairs}
+        listed = [(key.strip().lower(), text.strip()) for key, _, text in pairs]
+        attributes = dict(listed)
         domain = attributes.get("domain", "").lstrip(".").lower() if host != NODES else ""
         if domain and host != domain and not host.endswith(f".{domain}"):
             return
         if not (prefix := attributes.get("path", "")).startswith("/"):
             prefix = path.rpartition("/")[0] or "/"
-        expires = asyncio.get_running_loop().time() + _lifetime(attributes, date)
+        expires = asyncio.get_running_loop().time() + _lifetime(listed, date)
         cookie = _Cookie(value, expires, "secure" in attributes, bool(domain))
         self._cookies[domain or host, prefix, name] = cookie
         if len(self._cookies) > MAX_COOKIES:
@@ -123,31 +125,19 @@ def _line(cookies: str) -> bytes:
     return f"\r\nCookie: {cookies}\r\n".encode() if cookies else b""
 
 
-def _lines(joined: str) -> list[str]:
-    """Split the joined Set-Cookie headers of a response. Dates and quoted values stay whole."""
-    lines: list[str] = []
-    for piece in _NEXT_COOKIE.split(joined):
-        if lines and lines[-1].count('"') % 2 and ";" not in lines[-1]:
-            lines[-1] += f", {piece}"
-        else:
-            lines.append(piece)
-    return lines
+def _lifetime(attributes: Sequence[tuple[str, str]], date: str | None) -> float:
+    """Return a cookie's lifetime in seconds. `Expires` counts from the server's own `Date`.
 
-
-def _lifetime(attributes: Mapping[str, str], date: str | None) -> float:
-    """Return a cookie's lifetime in seconds. `Expires` counts from the server's own `Date`."""
-    if _MAX_AGE.fullmatch(attributes.get("max-age", "")):
-        return int(attributes["max-age"])
-    if "expires" not in attributes:
-        return inf
-    from http.cookiejar import http2time  # type: ignore[attr-defined]
-
-    try:
-        expires = http2time(attributes["expires"])
-        now = (date and http2time(date)) or time.time()
-    except (ValueError, OverflowError):
-        return inf
-    return inf if expires is None else float(expires - now)
+    The last valid attribute of a name applies.
+    """
+    for name, text in reversed(attributes):
+        if name == "max-age" and _MAX_AGE.fullmatch(text):
+            return float(text)
+    for name, text in reversed(attributes):
+        if name == "expires" and (expires := parse_cookie_date(text)) is not None:
+            now = parse_cookie_date(date or "")
+            return expires - (time.time() if now is None else now)
+    return inf
 
 
 def _path_of(target: str) -> str:

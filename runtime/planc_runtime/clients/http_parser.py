@@ -42,6 +42,12 @@ _new_tuple = tuple.__new__
 """Builds a named tuple in a third of the time that its own constructor takes."""
 
 
+class CookieLines(str):
+    """Several Set-Cookie headers. Their joined text cannot be split again (RFC 6265, 3)."""
+
+    lines: tuple[str, ...]
+
+
 class ResponseHead(NamedTuple):
     status: int
     headers: Mapping[str, str]
@@ -226,6 +232,7 @@ def _response(head: h11.Response | h11.InformationalResponse, body: list[bytes])
 def join_headers(pairs: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
     """Return headers by lower-case name. Lines of one name form one list (RFC 9110, 5.3)."""
     headers: dict[str, str] = {}
+    cookies = []
     for raw_name, raw_value in pairs:
         name = raw_name.decode("latin-1").lower()
         try:
@@ -233,4 +240,9 @@ def join_headers(pairs: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
         except UnicodeDecodeError:
             value = raw_value.decode("latin-1")
         headers[name] = f"{headers[name]}, {value}" if name in headers else value
+        if name == "set-cookie":
+            cookies.append(value)
+    if len(cookies) > 1:
+        joined = headers["set-cookie"] = CookieLines(headers["set-cookie"])
+        joined.lines = tuple(cookies)
     return headers

@@ -21,6 +21,10 @@ SEE_OTHER = 303
 MISDIRECTED = REPEATS | {421}
 """Statuses with which a node says that another node is responsible."""
 _READS = frozenset({"GET", "HEAD", "OPTIONS"})
+_BODY_HEADERS = frozenset(
+    {"content-encoding", "content-language", "content-location", "content-type"}
+    | {"transfer-encoding"}
+)
 
 
 def redirect_target(
@@ -29,8 +33,13 @@ def redirect_target(
     headers: Mapping[str, str],
     here: Endpoint,
     nodes: Sequence[Endpoint],
+    defaults: Mapping[str, str],
 ) -> tuple[Endpoint, HttpRequest] | None:
-    """Return the node and request that a redirect leads to, or None if it is not followed."""
+    """Return the node and request that a redirect leads to, or None if it is not followed.
+
+    `defaults` are the client's headers. A server builds its redirects from the Host that it got, so
+    that name means the same node.
+    """
     location = headers.get("location")
     followed = status in REPEATS or (status in (301, 302) and request.method in _READS)
     if not location or not (followed or status == SEE_OTHER):
@@ -38,18 +47,22 @@ def redirect_target(
     base = request.path if is_url(request.path) else f"{here.scheme}://{_host(here)}{request.path}"
     try:
         target = urlsplit(urljoin(base, location))
-        wanted = _host_and_port(target)
+        wanted, origin = _host_and_port(target), urlsplit(base)
+        given = (*defaults.items(), *request.headers.items())
+        hosts = [value for name, value in given if name.lower() == "host"][-1:]
+        own = [_host_and_port(origin._replace(netloc=each)) for each in (origin.netloc, *hosts)]
     except ValueError:
         return None
-    node = here if wanted == _host_and_port(urlsplit(base)) else _node_at(wanted, nodes)
-    if node is None or target.scheme != (urlsplit(base).scheme if node is here else node.scheme):
+    node = here if wanted in own else _node_at(wanted, nodes)
+    if node is None or target.scheme != (origin.scheme if node is here else node.scheme):
         return None
     path = target._replace(scheme="", netloc="", fragment="").geturl() or "/"
     if node is here and is_url(request.path):
-        path = target.geturl()
+        path = target._replace(netloc=origin.netloc).geturl()
     if status != SEE_OTHER or request.method == "HEAD":
         return node, replace(request, path=path)
-    return node, replace(request, method="GET", path=path, json=None, has_json=False, body=None)
+    kept = {k: v for k, v in request.headers.items() if k.lower() not in _BODY_HEADERS}
+    return node, HttpRequest("GET", path, kept)
 
 
 def is_unsafe(request: HttpRequest) -> bool:

@@ -11,11 +11,12 @@ import httpx
 import pytest
 from starlette.applications import Starlette
 from starlette.requests import Request
-from starlette.responses import JSONResponse, Response
+from starlette.responses import JSONResponse, RedirectResponse, Response
 from starlette.routing import Route
 
 import planc_runtime.api as planc
 from planc_runtime.clients.http_cookies import MAX_COOKIES, CookieJar
+from planc_runtime.clients.http_parser import join_headers
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.form_bodies import BOUNDARY, MEDIA_TYPES
@@ -101,12 +102,66 @@ def test_only_a_client_with_cookies_keeps_them(cookies: bool, wanted: list[str])
     assert asyncio.run(second_visits()) == [wanted, ["own=1"]]
 
 
+def setting(*lines: str) -> dict[str, str]:
+    return join_headers((b"Set-Cookie", line.encode()) for line in lines)
+
+
+@pytest.mark.parametrize(
+    ("lines", "wanted"),
+    [
+        (["p=a=1, b=2"], "p=a=1, b=2"),
+        (["p=a, b=2; Path=/", 'q="', "r=1"], 'p=a, b=2; q="; r=1'),
+        (["s=1; Expires=Thu, 01-Jan-70 00:00:01 GMT"], ""),
+        (["s=1; Expires=Wed, 31 Dec 1969 23:59:59 GMT"], ""),
+        (["s=1; Expires=Mon, 01 Jan 1900 00:00:00 GMT"], ""),
+        (["s=1; Expires=Sun Nov  6 08:49:37 1994"], ""),
+        (["s=1; Expires=Thu Jan 01 1970 01:00:00 GMT+0100 (Central European Time)"], ""),
+        (["s=1; Expires=1 January 1970 0:0:0; Expires=never"], ""),
+        (["s=1; Max-Age=0; Max-Age=soon"], ""),
+        ([f"s=1; Max-Age=-{'9' * 30}"], ""),
+        (["s=1; Expires=Tue, 01-Jan-69 00:00:00 GMT"], "s=1"),
+        (["s=1; Expires=Mon, 01 Jan 1600 00:00:00 GMT"], "s=1"),
+        (["s=1; Expires=31 Feb 1999 00:00:00 GMT"], "s=1"),
+        (["s=1; Expires=01 Jan 1970"], "s=1"),
+    ],
+)
+def test_the_jar_reads_lines_and_dates_as_browsers_do(lines: list[str], wanted: str) -> None:
+    async def sent() -> str:
+        jar = CookieJar()
+        jar.store(setting(*lines), "/")
+        return jar.header("/", secure=False)
+
+    assert asyncio.run(sent()) == wanted
+
+
+@pytest.mark.parametrize("host", ["shop.example", "Shop.Example:8080", "shop.example:80"])
+def test_a_redirect_to_the_own_host_header_stays_on_the_node(host: str) -> None:
+    async def submit(request: Request) -> Response:
+        return RedirectResponse(request.url_for("done"), 303)
+
+    async def done(request: Request) -> Response:
+        return JSONResponse([request.headers["host"], request.headers.get("content-type")])
+
+    application = Starlette(
+        routes=[Route("/form/", submit, methods=["POST"]), Route("/done", done)]
+    )
+    request = planc.http("POST", "/form", body="a=1", headers={"Content-Type": "text/plain"})
+    post = planc.operation("post", (), request, planc.var("json"))
+    spec = client_spec("http", post, headers={"Host": host})
+
+    async def value() -> Any:
+        async with served(application) as port, connected(spec, port) as connection:
+            return (await connection.invoke("post", ())).value
+
+    assert asyncio.run(value()) == [host, None]
+
+
 def test_the_jar_applies_lifetimes_hosts_and_limits() -> None:
     async def check() -> None:
         loop, jar = asyncio.get_running_loop(), CookieJar()
         lines = ['q="a, b=c"', "brief=1; Max-Age=5", "d=1; Expires=Mon, 01 Jan 2001 00:00:09 GMT"]
         lines += ["secret=1; Secure", f"large={'x' * 5000}", "nameless"]
-        jar.store({"set-cookie": ", ".join(lines), "date": "Mon, 01 Jan 2001 00:00:00 GMT"}, "/")
+        jar.store({**setting(*lines), "date": "Mon, 01 Jan 2001 00:00:00 GMT"}, "/")
         assert jar.header("/", secure=True) == 'q="a, b=c"; brief=1; d=1; secret=1'
         assert jar.header("/", secure=True, host="other.test") == ""
         later = loop.time() + 7
@@ -114,10 +169,10 @@ def test_the_jar_applies_lifetimes_hosts_and_limits() -> None:
             patch.setattr(loop, "time", lambda: later)
             request = jar.inserted(b"GET / HTTP/1.1\r\n\r\n", secure=False)
         assert request == b'GET / HTTP/1.1\r\nCookie: q="a, b=c"; d=1\r\n\r\n'
-        jar.store({"set-cookie": "s=1; Domain=.shop.test, t=1; Domain=x.test"}, "/", "a.shop.test")
+        jar.store(setting("s=1; Domain=.shop.test", "t=1; Domain=x.test"), "/", "a.shop.test")
         assert jar.header("/", secure=False, host="b.shop.test") == "s=1"
         assert jar.header("/", secure=False, host="x.test") == ""
-        jar.store({"set-cookie": ", ".join(f"c{n}=1" for n in range(500))}, "/")
+        jar.store(setting(*(f"c{n}=1" for n in range(500))), "/")
         assert len(jar) == MAX_COOKIES
 
     asyncio.run(check())
