@@ -374,7 +374,7 @@ module.exports = grammar({
       $.sql_transaction,
     ),
 
-    http_action: $ => seq($.name, $.text, repeat($._http_option)),
+    http_action: $ => seq($.name, $.text, repeat($._http_option), optional($.dialogue)),
 
     redis_command: $ => seq('command', $.list),
 
@@ -418,6 +418,35 @@ module.exports = grammar({
     flow_expect: $ => seq('expect', $._expr),
 
     flow_wait: $ => seq('wait', $._expr),
+
+    dialogue: $ => seq('flow', '{', items($, $._dialogue_step), '}'),
+
+    _dialogue_step: $ => choice(
+      $.dialogue_send,
+      $.dialogue_wait,
+    ),
+
+    dialogue_send: $ => seq('send', $._dialogue_message, optional($._dialogue_trigger)),
+
+    dialogue_wait: $ => seq('wait', 'until', $._expr),
+
+    _dialogue_message: $ => choice(
+      $.option_json,
+      $.option_body,
+    ),
+
+    option_json: $ => seq('json', $._expr),
+
+    option_body: $ => seq('body', $.text),
+
+    _dialogue_trigger: $ => choice(
+      $.option_when,
+      $.option_every,
+    ),
+
+    option_when: $ => seq('when', $._expr),
+
+    option_every: $ => seq('every', $._expr),
 
     named: $ => seq($.name, $._expr),
 
@@ -527,8 +556,6 @@ module.exports = grammar({
       $.option_after,
       $.option_cut,
     ),
-
-    option_json: $ => seq('json', $._expr),
 
     option_text: $ => seq('text', $.text),
 
@@ -776,8 +803,6 @@ module.exports = grammar({
       $.option_timeout,
     ),
 
-    option_body: $ => seq('body', $.text),
-
     option_form: $ => seq('form', $._expr),
 
     option_multipart: $ => seq('multipart', $._expr),
@@ -959,8 +984,6 @@ module.exports = grammar({
     ),
 
     option_for: $ => seq('for', $._expr),
-
-    option_every: $ => seq('every', $._expr),
 
     option_port: $ => seq('on', 'port', $._port_id),
 

@@ -126,6 +126,7 @@ from planc_runtime.plan.declaration_builders import (
     workload,
 )
 from planc_runtime.plan.declaration_builders import stop as _how_to_stop
+from planc_runtime.plan.dialogues import dialogue_step
 from planc_runtime.plan.entities import Cluster, Plan, Stop
 from planc_runtime.plan.expectations import (
     after_heal,
@@ -318,6 +319,7 @@ __all__ = [
     "cut",
     "decode",
     "depends_on",
+    "dialogue_step",
     "distinct",
     "do_call",
     "do_eventually",

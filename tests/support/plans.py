@@ -71,6 +71,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("client_token", "plain", "CALL"): ["session.enter"],
     ("http_request", "text", "NAME"): ['"/"', '"/foo/{bar}"'],
     ("http_action", "text", "NAME"): ['"/"', '"/foo/{bar}"'],
+    ("port_number", "number", ""): ["80", "8_000"],
     ("client_call", "plain", "CALL"): ["kv.read", "lib.kv.write"],
     ("function_call", "postfix", ""): ["foo", "lib.foo"],
     ("function_call_by", "postfix", ""): ["foo"],

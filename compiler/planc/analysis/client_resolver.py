@@ -9,6 +9,7 @@ from planc import model as m
 from planc.analysis import sql_client_resolver
 from planc.analysis.auth_token_resolver import client_token, headers_with, with_token
 from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.dialogue_resolver import dialogue
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.flow_resolver import flow
 from planc.analysis.http_status_resolver import declared_statuses
@@ -205,7 +206,8 @@ class _ClientResolver:
             action, response_scope = flow(self.body, self.protocol, line.action, scope)
         else:
             response_scope = self.response_scope(scope)
-            action = self.action(line, with_words(scope, ("resume",)) if line.resume else scope)
+            scope = with_words(scope, ("resume",)) if line.resume else scope
+            action = self.action(line, scope)
         self.check_stream_options(line)
         position, start = (line.resume.position, line.resume.start) if line.resume else (None, None)
         return m.Operation(
@@ -213,6 +215,7 @@ class _ClientResolver:
             name=line.name.id,
             parameters=tuple(each.id for each in line.parameters),
             action=action,
+            dialogue=dialogue(self.body, self.protocol, line, scope),
             only_when=self.when(line.only_when, response_scope),
             resume=self.resolver.analyse(position, response_scope) if position else None,
             resume_from=self.resolver.analyse(start, self.scope) if start else None,

@@ -58,6 +58,13 @@ def _flow_step(exprs: Expressions, step: m.FlowCall | m.FlowExpect | m.FlowWait)
     )
 
 
+def dialogue_step(exprs: Expressions, step: m.DialogueStep) -> Call:
+    options = exprs.options(json=step.json_body, body=step.body, when=step.when, until=step.until)
+    if step.every is not None:
+        options.append(keyword("every", Constant(step.every)))
+    return planc("dialogue_step", *options)
+
+
 def python(exprs: Expressions, node: m.PythonCall) -> Call:
     return planc("python", Constant(node.reference), *map(exprs.lower, node.arguments))
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 
 from planc import model as m
 from planc.emit.action_lowering import Actions
-from planc.emit.call_lowering import flow, headers, request
+from planc.emit.call_lowering import dialogue_step, flow, headers, request
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_tree import (
     Argument,
@@ -247,6 +247,7 @@ class Declarations:
             *self.exprs.options(
                 only_when=node.only_when, resume=node.resume, resume_from=node.resume_from
             ),
+            *self.list_argument("dialogue", [dialogue_step(self.exprs, e) for e in node.dialogue]),
         )
 
     def needs_explicit_semantics(self, node: m.Operation) -> bool:

@@ -37,7 +37,7 @@ PLANC = frozenset(
         "generated", "steps", "amount",
         "container", "image_build", "depends_on", "job", "restart_policy", "version",
         "flow", "flow_call", "flow_expect", "flow_wait", "form_body", "multipart_body",
-        "subscribers", "pods", "release", "hook",
+        "dialogue_step", "subscribers", "pods", "release", "hook",
         "mock", "route", "reply", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",

@@ -143,3 +143,13 @@ Condition = Expression | CallOutcome
 Request = HttpCall | ExecCall | PythonCall
 Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine | ProtocolRequest
 Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest
+
+
+class DialogueStep(Item):
+    """A step of a WebSocket dialogue. It waits if it has `until`, and otherwise sends."""
+
+    json_body: Expression | None = None
+    body: Expression | None = None
+    when: Expression | None = None
+    every: float | None = None
+    until: Expression | None = None

@@ -10,7 +10,16 @@ from __future__ import annotations
 from typing import Literal
 
 from planc.model.base import Item
-from planc.model.calls import Action, ClientCall, Flow, FlowCall, Probe, ProtocolRequest, Request
+from planc.model.calls import (
+    Action,
+    ClientCall,
+    DialogueStep,
+    Flow,
+    FlowCall,
+    Probe,
+    ProtocolRequest,
+    Request,
+)
 from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
@@ -246,6 +255,7 @@ class Operation(Item):
     only_when: Expression | None = None
     resume: Expression | None = None
     resume_from: Expression | None = None
+    dialogue: tuple[DialogueStep, ...] = ()
 
     @property
     def calls(self) -> tuple[str, ...]:

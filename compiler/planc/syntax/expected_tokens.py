@@ -46,6 +46,9 @@ _BLOCK_OPENERS: dict[str, str] = {
     "pick": "FAULT NAME LBRACE PICK ONE LBRACE",
 }
 """The terminals that open each kind of block. `fault` represents all statement blocks."""
+DIALOGUE = "dialogue"
+"""The kind of a block that has no keyword of its own, and that messages therefore never suggest."""
+_DIALOGUE_OPENER = "CLIENT NAME OVER NAME LBRACE NAME LPAR RPAR NAME TEXT FLOW LBRACE"
 
 
 @cache
@@ -59,6 +62,8 @@ def line_keywords(place: str) -> frozenset[str]:
 
 def head_of(place: str) -> list[str]:
     """Return the terminals that open a kind of block."""
+    if place == DIALOGUE:
+        return _DIALOGUE_OPENER.split()
     return _BLOCK_OPENERS.get(place, _BLOCK_OPENERS["fault"]).split()
 
 

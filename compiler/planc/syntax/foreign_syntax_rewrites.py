@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit
 from planc.source.file import SourceFile
-from planc.syntax.expected_tokens import head_of, line_keywords
+from planc.syntax.expected_tokens import DIALOGUE, head_of, line_keywords
 from planc.syntax.lalr import accepts_line
 from planc.syntax.lexer import Lexer, TooDeep
 from planc_grammar.foreign_syntax import RewriteRule, load_rewrite_rules
@@ -30,6 +30,7 @@ _UNMASKED_STRING = re.compile(r"[\d:]+|n\d+")
 """Strings that are not masked, because rules match them: `ports "8000:8000"`, `crash "n1"`."""
 _BRACES = re.compile(r'"""(?s:.*?)"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[{}]')
 _INDENTED = re.compile(r"\n([ \t]*)([^\n]*)")
+_OPENS_DIALOGUE = re.compile(r'\b(?:LISTEN|SEND) +".*\bflow *$')
 _FIRST_WORD = re.compile(r"[A-Za-z]+")
 _Reason = tuple[str, str, str]
 """A message, its diagnostic code and the text that it refers to."""
@@ -91,6 +92,8 @@ def block_kind_at(source: SourceFile, place: int) -> str:
             opened.append(found.start())
         elif found[0] == "}" and opened:
             opened.pop()
+    if opened and _OPENS_DIALOGUE.search(source.text[: opened[-1]].rpartition("\n")[2]):
+        return DIALOGUE
     head = _FIRST_WORD.match(line_at(source, opened[-1]).text) if opened else None
     return head[0] if head else ""
 

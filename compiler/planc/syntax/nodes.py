@@ -167,6 +167,23 @@ class ClientCall(Node):
     """The argument of `from`: a cluster node, or a string that names a host."""
 
 
+class DialogueSend(Node):
+    json: Expr | None = None
+    body: Text | None = None
+    when: Expr | None = None
+    every: Expr | None = None
+
+
+class DialogueWait(Node):
+    until: Expr
+
+
+class Dialogue(Node):
+    """The messages with which a client opens a WebSocket and keeps it alive."""
+
+    steps: tuple[DialogueSend | DialogueWait | Broken, ...]
+
+
 class HttpCall(Node):
     """An HTTP request in a step, probe, status or operation. `port` needs an implied node."""
 
@@ -181,6 +198,7 @@ class HttpCall(Node):
     origin: Expr | None = None
     form_fields: Expr | None = None
     multipart: Expr | None = None
+    dialogue: Dialogue | None = None
 
 
 class ExecCall(Node):

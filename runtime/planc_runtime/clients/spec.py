@@ -15,6 +15,7 @@ from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 
 if TYPE_CHECKING:
+    from planc_runtime.clients.dialogue import DialogueSpec
     from planc_runtime.clients.flow_steps import FlowSpec
     from planc_runtime.clients.http_cookies import CookieJar
 
@@ -181,6 +182,7 @@ class OperationSpec:
     resume_from: Any = None
     """The position before the first message."""
     flow: FlowSpec | None = None
+    dialogue: DialogueSpec | None = None
 
     @property
     def conditions(self) -> list[Callable[[Scope], bool]]:

@@ -6,12 +6,16 @@ that a late response cannot be mistaken for the response to the next request.
 
 from __future__ import annotations
 
+import asyncio
 import json
+import re
+from contextlib import suppress
 from typing import Any
 
 from wsproto import ConnectionType, WSConnection, events
 from wsproto.utilities import ProtocolError
 
+from planc_runtime.clients.dialogue import Dialogue, DialogueSpec, Unanswered
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
 from planc_runtime.clients.http_encoder import checked_headers, merge_headers, request_target
 from planc_runtime.clients.http_parser import join_headers
@@ -26,10 +30,16 @@ from planc_runtime.clients.stream_connection import (
 )
 from planc_runtime.clients.streams import RESUME, first_message
 from planc_runtime.clients.tcp_connection import host_port
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 
 _MAX_CONNECTIONS = 16
 """The number of connections that a client keeps, one for each node, path and set of headers."""
+_FRAMED_JSON = re.compile(
+    r"[0-9]+(?:/[^,]*,[0-9]*)?([\[{].*)|[A-Z]+\r?\n(?:[^\r\n]+\r?\n)*\r?\n(.*)\x00[\r\n]*",
+    re.DOTALL,
+)
+"""Matches a Socket.IO packet or a STOMP frame, and captures its content."""
 
 
 class WebSocketTransport:
@@ -49,6 +59,9 @@ class WebSocketTransport:
         if message is not None:
             self.sent = True
             connection.send(message)
+        if operation.dialogue is not None:
+            self.sent = True
+            await connection.converse(operation.dialogue, scope, self._spec.timeout / 2)
         return connection
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
@@ -62,10 +75,21 @@ class WebSocketTransport:
             finally:
                 stream.close()
         message = _message_of(request)
-        key = (endpoint.node, request.path, *request.headers.items())
+        key: tuple[Any, ...] = (endpoint.node, request.path, *request.headers.items())
+        if (dialogue := operation.dialogue) is not None:
+            key += (dialogue, *(repr(scope[name]) for name in dialogue.parameters))
         connection = self._connections.pop(key, None)
+        if connection is not None and isinstance(connection.inbox.error, CannotRun):
+            raise connection.inbox.error
         if connection is None or connection.inbox.error is not None:
             connection = await self._connect(endpoint, request)
+            if dialogue is not None:
+                try:
+                    await connection.converse(dialogue, scope, self._spec.timeout / 2)
+                except NoResponse as error:
+                    unsent = NotSent(str(error), silence=True)
+                    unsent.word = error.word
+                    raise unsent from error
         self._connections[key] = connection
         if len(self._connections) > _MAX_CONNECTIONS:
             self._connections.pop(next(iter(self._connections))).close()
@@ -120,17 +144,28 @@ class WebSocketTransport:
 
 
 def _message_of(request: HttpRequest) -> str | bytes | None:
-    """Return the message of a request. A string that is not UTF-8 is sent as a binary message."""
     if request.has_json or request.body is None:
         return json.dumps(request.json) if request.has_json else None
+    return _text_or_binary(request.body)
+
+
+def _text_or_binary(text: str) -> str | bytes:
+    """Return bytes for a string that is not UTF-8, which is sent as a binary message."""
     try:
-        request.body.encode()
+        text.encode()
     except UnicodeEncodeError:
         try:
-            return request.body.encode(errors="surrogateescape")
+            return text.encode(errors="surrogateescape")
         except UnicodeEncodeError as error:
             raise Unsendable(str(error)) from error
-    return request.body
+    return text
+
+
+def _unframed(fields: dict[str, Any]) -> dict[str, Any]:
+    """Give a Socket.IO packet or a STOMP frame the `json` of its content."""
+    if fields["json"] is None and (framed := _FRAMED_JSON.fullmatch(fields["text"])):
+        fields["json"] = message_fields(framed[1] or framed[2])["json"]
+    return fields
 
 
 class _WebSocket(StreamConnection[dict[str, Any]]):
@@ -144,6 +179,35 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
         self._accepted = False
         self._fragments: list[Any] = []
         self._size = 0
+        self._dialogue: Dialogue | None = None
+
+    async def converse(self, spec: DialogueSpec, arguments: Scope, seconds: float) -> None:
+        """Run a dialogue up to its last step. Closes the connection and raises if that fails."""
+        dialogue = self._dialogue = Dialogue(
+            spec, arguments, lambda text: self.send(_text_or_binary(text)), self.end
+        )
+        if self.inbox.error is not None:
+            dialogue.stop()
+        dialogue.advance()
+        # A greeting can arrive together with the handshake.
+        for fields in self.inbox.items:
+            dialogue.observe(_unframed(fields))
+        try:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(seconds):
+                    await dialogue.over.wait()
+            if isinstance(self.inbox.error, CannotRun | Unsendable):
+                raise self.inbox.error
+            if (step := dialogue.awaited) is not None:
+                raise self.inbox.error or Unanswered(step)
+        except BaseException:
+            self.close()
+            raise
+
+    def end(self, error: Exception) -> None:
+        super().end(error)
+        if self._dialogue is not None:
+            self._dialogue.stop()
 
     def send(self, message: str | bytes) -> None:
         if self.inbox.error is None:
@@ -193,7 +257,11 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
         if not last:
             return
         parts, self._fragments, self._size = self._fragments, [], 0
-        if self.listening:
+        if self.listening or self._dialogue is not None:
             is_text = isinstance(data, str)
             text = "".join(parts) if is_text else b"".join(parts).decode(errors="surrogateescape")
-            self.inbox.put(message_fields(text))
+            fields = message_fields(text)
+            if self._dialogue is not None:
+                self._dialogue.observe(_unframed(fields))
+            if self.listening:
+                self.inbox.put(fields)

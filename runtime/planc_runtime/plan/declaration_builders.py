@@ -13,6 +13,7 @@ from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.compound_expr import Either
+from planc_runtime.plan.dialogues import DialogueStep
 from planc_runtime.plan.entities import (
     BinaryNeed,
     Client,
@@ -251,6 +252,7 @@ def operation(
     only_when: Any = None,
     resume: Any = None,
     resume_from: Any = None,
+    dialogue: Sequence[DialogueStep] = (),
 ) -> Operation:
     """Declare one operation of a client.
 
@@ -269,6 +271,7 @@ def operation(
         only_when,
         resume,
         resume_from,
+        tuple(dialogue),
     )
 
 

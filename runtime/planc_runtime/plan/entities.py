@@ -9,6 +9,7 @@ from typing import Any
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.compose_reference import ComposeReference
+from planc_runtime.plan.dialogues import DialogueStep
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.flows import Flow, FlowCall
 from planc_runtime.plan.lifecycle_settings import Dependency, Job, RestartPolicy
@@ -211,6 +212,7 @@ class Operation:
     only_when: Any = None
     resume: Any = None
     resume_from: Any = None
+    dialogue: tuple[DialogueStep, ...] = ()
 
     @property
     def meaning(self) -> Meaning:

@@ -226,3 +226,70 @@ def test_requests_have_their_outcomes_and_are_sent_once() -> None:
         ("fail", "stream refused: 403"),
     ]
     assert seen == ["connection", "a", "busy", "close", "connection", "b"]
+
+
+def test_a_dialogue_reads_stomp_frames_sends_heartbeats_and_hides_no_message() -> None:
+    seen: list[str] = []
+
+    async def broker(socket: ServerConnection) -> None:
+        seen.append(await socket.recv())
+        await socket.send('MESSAGE\nid:1\n\n{"v": "early"}\0')
+        await socket.send('CONNECTED\n\n{"session": "s1"}\0\n')
+        seen.extend([await socket.recv() for _ in range(3)])
+        await socket.send('MESSAGE\r\nid:2\r\n\r\n{"v": "end"}\0')
+        await socket.wait_closed()
+
+    steps = [
+        planc.dialogue_step(until=planc.contains(TEXT, "CONNECTED")),
+        planc.dialogue_step(body=JSON["session"]),
+        planc.dialogue_step(body="\n", every=0.01),
+    ]
+    listen = planc.http("LISTEN", "/", body="CONNECT")
+    operation = planc.operation("feed", (), listen, planc.or_none(JSON["v"]), dialogue=steps)
+
+    async def receive() -> Journal:
+        async with serve(broker, "127.0.0.1", 0) as server:
+            port = server.sockets[0].getsockname()[1]
+            return await subscribed(client_spec("websocket", operation), port)
+
+    assert asyncio.run(receive()).values == ["early", "end"]
+    assert seen == ["CONNECT", "s1", "\n", "\n"]
+
+
+@pytest.mark.parametrize(
+    ("method", "refused"), [("SEND", Outcome.FAIL), ("LISTEN", Outcome.UNKNOWN)]
+)
+def test_each_user_has_a_dialogue_of_its_own(method: str, refused: Outcome) -> None:
+    logins: list[str] = []
+
+    async def respond(socket: ServerConnection) -> None:
+        logins.append(user := (await socket.recv()))
+        if user == "nobody":
+            await socket.close(4403)
+            return
+        await socket.send("welcome")
+        if method == "LISTEN":
+            await socket.send(user)
+        async for _ in socket:
+            await socket.send(user)
+
+    steps = [
+        planc.dialogue_step(body=planc.text(planc.var("user"))),
+        planc.dialogue_step(until=TEXT == "welcome"),
+    ]
+    request = planc.http(method, "/", body=WORD if method == "SEND" else None)
+    who = planc.operation(
+        "who", ("user", "word"), request, TEXT, only_when=TEXT != "welcome", dialogue=steps
+    )
+
+    async def replies() -> list[Any]:
+        async with serve(respond, "127.0.0.1", 0) as server:
+            port = server.sockets[0].getsockname()[1]
+            async with connected(client_spec("websocket", who), port) as connection:
+                calls = (("a", "1"), ("b", "2"), ("a", "3"), ("nobody", "4"))
+                return [await connection.invoke("who", each) for each in calls]
+
+    *accepted, last = asyncio.run(replies())
+    assert [each.value for each in accepted] == ["a", "b", "a"]
+    assert (last.outcome, last.error) == (refused, "connection lost: closed with code 4403")
+    assert logins.count("a") == (1 if method == "SEND" else 2)

@@ -61,7 +61,17 @@ class Calls(Expressions):
         return n.HttpCall(span, method, url, port=port, **self.options(options))
 
     def http_action(self, span: Span, children: Children) -> n.HttpCall:
-        return self.http_call(span, [*children, None])
+        method, url, *options, dialogue = children
+        return n.HttpCall(span, method, url, dialogue=dialogue, **self.options(options))
+
+    def dialogue(self, span: Span, children: Children) -> n.Dialogue:
+        return n.Dialogue(span, tuple(children))
+
+    def dialogue_send(self, span: Span, children: Children) -> n.DialogueSend:
+        return n.DialogueSend(span, **self.options(filter(None, children)))
+
+    def dialogue_wait(self, span: Span, children: Children) -> n.DialogueWait:
+        return n.DialogueWait(span, children[0])
 
     def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
         """Report a request path that includes a host or uses another tool's parameter syntax."""
@@ -141,6 +151,7 @@ for _rule, _name in {
 for _name in (
     "port",
     "until",
+    "when",
     "json",
     "body",
     "text",

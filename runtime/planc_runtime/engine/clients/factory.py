@@ -14,6 +14,7 @@ from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
 from planc_runtime.engine.clients.earlier_data import EarlierData
 from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
@@ -216,6 +217,7 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         only_when=_compiled(operation.only_when, scope),
         resume=_compiled(operation.resume, scope),
         resume_from=plain(operation.resume_from, scope),
+        dialogue=bound_dialogue(operation, scope),
         fast_returns=None if operation.returns is None else compile_unguarded(operation.returns),
     )
 
