@@ -91,17 +91,17 @@ STREAM = flow_plan(
 def test_a_missing_extra_is_reported_at_its_client(
     project: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    (project / "a.plan").write_text(STREAM)
+    (project / "a.plan").write_text(STREAM.replace("sse", "websocket").replace("GET", "LISTEN"))
     find = program_lookup.find_module
     monkeypatch.setattr(
         program_lookup,
         "find_module",
-        lambda name, *a: None if name == "httpx_sse" else find(name, *a),
+        lambda name, *a: None if name == "wsproto" else find(name, *a),
     )
     assert main(["check", "--on", "sim", "--output-format", "concise"]) == 1
     output = "".join(capsys.readouterr())
     assert f"a.plan:{STREAM[: STREAM.index('client live')].count(chr(10)) + 1}:" in output
-    assert "pip install 'planc[sse]'" in output
+    assert "pip install 'planc[websocket]'" in output
 
 
 @pytest.mark.parametrize(

@@ -1,21 +1,29 @@
-"""Transport for server-sent events. h11 reads the response, and httpx-sse decodes its events."""
+"""Transport for server-sent events. h11 reads the response, and httpx decodes its body."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+import itertools
+from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
+from http import HTTPStatus
 from typing import Any
 
 import h11
 import httpx
-from httpx_sse import EventSource
 
 from planc_runtime.clients.errors import NoResponse, Rejected
 from planc_runtime.clients.http_encoder import RequestEncoder, merge_headers
 from planc_runtime.clients.http_parser import join_headers
+from planc_runtime.clients.http_redirects import (
+    MAX_REDIRECTS,
+    SEE_OTHER,
+    is_unsafe,
+    redirect_target,
+)
 from planc_runtime.clients.outcome import outcome_of_status
-from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.spec import ClientSpec, Endpoint, HttpRequest, OperationSpec, Scope
+from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.stream_connection import (
     MAX_MESSAGE,
     Inbox,
@@ -39,16 +47,53 @@ class SseTransport:
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
         self._requests = RequestEncoder(merge_headers(_HEADERS, spec.headers))
+        self._dismissed = False
+        """True after a 204, with which a server tells a subscriber never to reconnect."""
         self.sent = False
 
     async def subscribe(
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
     ) -> _EventStream:
         """See `StreamingTransport`."""
+        if self._dismissed:
+            raise Rejected(HTTPStatus.NO_CONTENT.value)
+        # An event without text can hold a written value only in its other fields.
+        used = operation.used_names
+        wants_empty = used is None or not used.isdisjoint(("event", "id"))
+        try:
+            return await self._open(endpoint, operation, scope, wants_empty=wants_empty)
+        except Rejected as rejected:
+            self._dismissed = rejected.status == HTTPStatus.NO_CONTENT
+            raise
+
+    async def _open(
+        self, endpoint: Endpoint, operation: OperationSpec, scope: Scope, *, wants_empty: bool
+    ) -> _EventStream:
         self.sent = False
-        request = with_cookies(opening_request(operation, scope), self._spec, endpoint)
+        request = opening_request(operation, scope)
         if operation.resume is None and (last := scope.get(POSITION)):
             request = replace(request, headers={**request.headers, "Last-Event-ID": last})
+        for hops in itertools.count():
+            connection, status, headers = await self._send(endpoint, request)
+            media_type = headers.get("content-type", "").partition(";")[0].strip().lower()
+            if status == HTTPStatus.OK and media_type == MEDIA_TYPE:
+                break
+            connection.close()
+            if status == HTTPStatus.OK:
+                raise _NoEventStream(media_type)
+            redirect = redirect_target(request, status, headers, endpoint, (), self._spec.headers)
+            # After a 303 the request has taken effect, which a failed redirect would hide.
+            applied = status == SEE_OTHER and is_unsafe(request)
+            if redirect is None or applied or hops == MAX_REDIRECTS:
+                raise Rejected(status)
+            request, self.sent = redirect[1], False
+        return _EventStream(connection, headers.get("content-encoding", "identity"), wants_empty)
+
+    async def _send(
+        self, endpoint: Endpoint, request: HttpRequest
+    ) -> tuple[_Response, int, Mapping[str, str]]:
+        """Return a new connection with the status and the headers of its response."""
+        request = with_cookies(request, self._spec, endpoint)
         data = self._requests.encode(host_port(endpoint.address, endpoint.port), request)
         connection = _Response()
         try:
@@ -59,21 +104,18 @@ class SseTransport:
             assert isinstance(head, h11.Response)
             headers = join_headers(head.headers)
             store_cookies(headers, request, self._spec)
-            if head.status_code != 200:
-                raise Rejected(head.status_code)
-            if (found := headers.get("content-type", "").partition(";")[0].lower()) != MEDIA_TYPE:
-                raise _NoEventStream(found.strip())
         except BaseException:
             connection.close()
             raise
-        return _EventStream(connection, headers.get("content-encoding", "identity"))
+        return connection, head.status_code, headers
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         """Return the first event of a stream."""
+        names = {RESUME: operation.resume_from, **scope}
+        # Servers send empty events as heartbeats, and those are never JSON.
+        wants_empty = "json" not in (operation.used_names or ())
         try:
-            stream = await self.subscribe(
-                endpoint, operation, {RESUME: operation.resume_from, **scope}
-            )
+            stream = await self._open(endpoint, operation, names, wants_empty=wants_empty)
         except Rejected as rejected:
             # The request has arrived, so its status decides the outcome.
             outcome = outcome_of_status(self._spec, rejected.status)
@@ -126,9 +168,9 @@ class _Response(StreamConnection[h11.Response | bytes]):
 
 
 class _EventStream(httpx.AsyncByteStream):
-    """Implements `MessageStream`, and is the body from which httpx-sse reads."""
+    """Implements `MessageStream`, and is the body from which httpx reads."""
 
-    def __init__(self, connection: _Response, coding: str) -> None:
+    def __init__(self, connection: _Response, coding: str, wants_empty: bool) -> None:
         self._connection = connection
         self._events: Inbox[dict[str, Any]] = Inbox()
         self._undecoded = 0
@@ -137,7 +179,7 @@ class _EventStream(httpx.AsyncByteStream):
         # An event stream is always UTF-8, and this codec removes its byte order mark.
         response.encoding = "utf-8-sig"
         # A task always leaves the library's generators at a point where cancelling ends them.
-        self._decoder = asyncio.create_task(self._decode(EventSource(response)))
+        self._decoder = asyncio.create_task(self._decode(response, wants_empty))
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         while self._undecoded <= MAX_MESSAGE:
@@ -147,16 +189,17 @@ class _EventStream(httpx.AsyncByteStream):
             yield piece
         raise NoResponse(f"an event is larger than {MAX_MESSAGE >> 20} MiB")
 
-    async def _decode(self, source: EventSource) -> None:
-        has_ids = False
+    async def _decode(self, response: httpx.Response, wants_empty: bool) -> None:
+        parser = EventParser()
         try:
-            async for event in source.aiter_sse():
-                self._undecoded, has_ids = 0, has_ids or bool(event.id)
-                # Before its first id, a connection keeps the position of the previous one.
-                fields: dict[str, Any] = {POSITION: event.id} if has_ids else {}
-                if event.data:
-                    fields |= {**message_fields(event.data), "event": event.event, "id": event.id}
-                self._events.put(fields)
+            async for text in response.aiter_text():
+                for data, event, position in parser.feed(text):
+                    self._undecoded = 0
+                    # Before its first id, a connection keeps the position of the previous one.
+                    fields: dict[str, Any] = {} if position is None else {POSITION: position}
+                    if data or (data is not None and wants_empty):
+                        fields |= {**message_fields(data), "event": event, "id": position or ""}
+                    self._events.put(fields)
         except httpx.DecodingError as error:
             self._events.end(NoResponse(str(error)))
         except Exception as error:

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from starlette.applications import Starlette
 from starlette.requests import Request
-from starlette.responses import HTMLResponse, Response, StreamingResponse
+from starlette.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
 from starlette.routing import Route
 from websockets.asyncio.client import connect
 from websockets.asyncio.server import ServerConnection, serve
@@ -21,6 +21,8 @@ from websockets.asyncio.server import ServerConnection, serve
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.errors import Rejected
+from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.web import client_spec, connected, served
@@ -144,6 +146,80 @@ def test_another_response_is_no_stream(path: str, error: str, outcome: Outcome) 
             assert (await connection.invoke("feed", ())).outcome is outcome
 
     asyncio.run(attempt())
+
+
+def test_the_parser_gives_the_same_blocks_wherever_the_stream_is_cut() -> None:
+    text = "event: a\r\ndata\r\n\r\nevent: b\n\ndata:\ndata:\rid\r\r"
+    wanted = [("", "a", None), (None, "b", None), ("\n", "message", "")]
+
+    for cut in range(len(text)):
+        parser = EventParser()
+        assert [*parser.feed(text[:cut]), *parser.feed(""), *parser.feed(text[cut:])] == wanted
+
+
+def moved_server() -> Starlette:
+    async def events(request: Request) -> Response:
+        body = 'event: empty\ndata:\n\nevent: end\ndata: "end"\n\ndata: end\n\n'
+        return Response(body, headers={"content-type": "Text/Event-Stream ; charset=utf-8"})
+
+    return Starlette(
+        routes=[
+            Route("/events/", events),
+            Route("/loop", lambda _: RedirectResponse("/loop", 302)),
+            Route("/write", lambda _: RedirectResponse("/events/", 303), methods=["POST"]),
+        ]
+    )
+
+
+@pytest.mark.parametrize(
+    ("field", "first", "received"),
+    [("event", "empty", "empty"), ("text", "", '"end"'), ("json", "end", "end")],
+)
+def test_an_empty_event_is_delivered_if_it_can_have_a_value(
+    field: str, first: str, received: str
+) -> None:
+    """Starlette redirects the request to the path with a final slash."""
+    operation = planc.operation("feed", (), planc.http("GET", "/events"), planc.var(field))
+    spec = client_spec("sse", operation)
+
+    async def check() -> None:
+        async with served(moved_server()) as port, connected(spec, port) as connection:
+            assert (await connection.invoke("feed", ())).value == first
+            assert (await subscribed(spec, port)).values[0] == received
+
+    asyncio.run(check())
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "status"), [("GET", "/loop", 302), ("POST", "/write", 303)]
+)
+def test_some_redirects_of_a_stream_are_not_followed(method: str, path: str, status: int) -> None:
+    spec = client_spec("sse", planc.operation("feed", (), planc.http(method, path), TEXT))
+
+    async def check() -> None:
+        async with served(moved_server()) as port, connected(spec, port) as connection:
+            reply = await connection.invoke("feed", ())
+        assert (reply.outcome, reply.fields["status"]) == (Outcome.UNKNOWN, status)
+
+    asyncio.run(check())
+
+
+def test_a_subscriber_never_reconnects_after_204() -> None:
+    requests, spec = [], feed("/")
+
+    async def dismiss(request: Request) -> Response:
+        requests.append(request)
+        return Response(status_code=204)
+
+    async def attempts() -> None:
+        async with served(Starlette(routes=[Route("/", dismiss)])) as port:
+            transport, node = transport_of(spec), Endpoint("n1", "127.0.0.1", port)
+            for _ in range(2):
+                with pytest.raises(Rejected, match="204"):
+                    await transport.subscribe(node, spec.operations["feed"], {})
+
+    asyncio.run(attempts())
+    assert len(requests) == 1
 
 
 # --- WebSocket ----------------------------------------------------------------------------------
