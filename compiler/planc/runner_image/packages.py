@@ -16,7 +16,7 @@ from planc.runner_image.layer import Layer
 from planc_vocabulary.program_lookup import DRIVER_EXTRAS
 
 _OWN_PACKAGES = ("planc", "planc_grammar", "planc_libraries", "planc_runtime", "planc_vocabulary")
-_CLIENT_EXTRAS = (*DRIVER_EXTRAS.values(), "grpc", "inputs", "redis", "sse", "tls", "websocket")
+_CLIENT_EXTRAS = (*DRIVER_EXTRAS.values(), "grpc", "inputs", "redis", "tls", "websocket")
 
 
 def resolve(requirements: Iterable[str], *, client_extras: bool) -> list[Distribution]:
