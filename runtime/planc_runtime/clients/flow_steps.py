@@ -29,7 +29,7 @@ _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
 @dataclass(frozen=True, slots=True)
 class Poll:
     until: Callable[[Scope], Any]
-    statuses: frozenset[int]
+    statuses: frozenset[int | str]
     """The statuses that the condition tests for. Other errors never satisfy it."""
     every: float
     within: float

@@ -1,4 +1,4 @@
-"""Extraction of the HTTP status codes that a plan expression compares a response with."""
+"""Extraction of the statuses that a plan expression compares a response with."""
 
 from __future__ import annotations
 
@@ -6,28 +6,37 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any
 
+from planc_runtime.plan.compound_expr import Items
 from planc_runtime.plan.expr import Binary, Var
 
 _NAMES = frozenset({"code", "status", "exit"})
 
 
 def statuses_in(expression: Any) -> frozenset[int]:
-    """Return the numbers that a response's status is compared with."""
-    return frozenset(_found(expression))
+    """Return the numbers that a response's status is compared with by `==`."""
+    return frozenset(each for each in _found(expression, ("==",)) if isinstance(each, int))
 
 
-def _found(part: Any) -> Iterator[int]:
+def awaited_statuses(condition: Any) -> frozenset[int | str]:
+    """Return the HTTP numbers and gRPC names that a condition tests for, also in a list."""
+    found = _found(condition, ("==", "in", "contains"))
+    return frozenset(each for each in found if isinstance(each, int | str))
+
+
+def _found(part: Any, symbols: tuple[str, ...]) -> Iterator[Any]:
     match part:
-        case Binary(symbol="==", left=Var(name=name), right=int(status)) if name in _NAMES:
-            yield status
-        case Binary(symbol="==", left=int(status), right=Var(name=name)) if name in _NAMES:
-            yield status
+        case (
+            Binary(left=Var(name=name), right=other) | Binary(left=other, right=Var(name=name))
+        ) if name in _NAMES and part.symbol in symbols:
+            listed = other.members if isinstance(other, Items) else other
+            is_list = part.symbol != "==" and isinstance(listed, list | tuple)
+            yield from listed if is_list else (other,)
         case Mapping():
             for inner in part.values():
-                yield from _found(inner)
+                yield from _found(inner, symbols)
         case list() | tuple():
             for inner in part:
-                yield from _found(inner)
+                yield from _found(inner, symbols)
         case _ if is_dataclass(part):
             for each in fields(part):
-                yield from _found(getattr(part, each.name))
+                yield from _found(getattr(part, each.name), symbols)

@@ -13,7 +13,7 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
 from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowWait
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.status_code_extraction import statuses_in
+from planc_runtime.plan.status_code_extraction import awaited_statuses
 from planc_vocabulary.protocols import get_protocol
 
 
@@ -52,7 +52,7 @@ def _step(
         return CheckStep(describe(step.condition), _violation(step.condition, scope))
     poll = None
     if step.until is not None:
-        until, statuses = compile_expr(step.until, scope.view)[0], statuses_in(step.until)
+        until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)
         poll = Poll(until, statuses, float(step.every), float(step.within))
     return CallStep(
         step.operation,
