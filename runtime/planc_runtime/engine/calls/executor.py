@@ -23,6 +23,7 @@ from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.calls.form_submission import is_submitted
 from planc_runtime.engine.calls.sql_interleaving_runner import play
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
@@ -121,7 +122,7 @@ class CallExecutor:
                 await self.as_tester(connection.prepare(), host)
         values = await self._values(args)
         reply = await self._invoke(client, operation, values, on, origin)
-        if must and not reply.succeeded:
+        if must and not (reply.succeeded or is_submitted(client.operations[operation], reply)):
             stored = self._absent_keys.was_stored
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
                 self.assume_absent(client, operation, reply)
