@@ -7,6 +7,8 @@ instead of base64, 64-bit integers and durations are numbers, and default values
 from __future__ import annotations
 
 import json
+import math
+import struct
 from collections.abc import Callable, Mapping
 from functools import cache, partial
 from typing import Any
@@ -15,6 +17,7 @@ from google.protobuf import json_format, message_factory
 from google.protobuf.descriptor import FieldDescriptor
 from google.protobuf.message import Error as ProtobufError
 
+from planc_vocabulary.grpc.any_types import AnyTypes
 from planc_vocabulary.grpc.repeated import Repeated
 from planc_vocabulary.grpc.schema import Descriptor, find_field, has_json_form, is_map
 
@@ -28,6 +31,7 @@ _INTEGER_RANGES = {
     FieldDescriptor.CPPTYPE_UINT64: range(2**64),
 }
 _MAX_QUOTED = 40
+_FLOAT = struct.Struct("f")
 
 
 class BadValue(ValueError):
@@ -50,6 +54,20 @@ def decode(message: Descriptor, data: bytes) -> Any:
         return _from_message(_class_of(message).FromString(data))
     except (ProtobufError, json_format.Error, TypeError, ValueError) as error:
         raise BadValue(str(error)) from None
+
+
+def decode_error_details(beside: Descriptor, data: bytes) -> list[Any]:
+    """Parse a `google.rpc.Status` with the schema of another message. Raises BadValue."""
+    types = _types_of(beside)
+    try:
+        status = _class_of(types.FindMessageTypeByName("google.rpc.Status")).FromString(data)
+        return [_from_json_form(each, types) for each in status.details]
+    except (ProtobufError, json_format.Error, AttributeError, TypeError, ValueError) as error:
+        raise BadValue(str(error)) from None
+
+
+def _types_of(message: Descriptor) -> Any:
+    return AnyTypes(message.file.pool)
 
 
 @cache
@@ -87,7 +105,7 @@ def _to_well_known(message: Descriptor, value: Any) -> Any:
         result.FromNanoseconds(round(value * 1e9))
     else:
         try:
-            json_format.ParseDict(value, result, descriptor_pool=message.file.pool)
+            json_format.ParseDict(value, result, descriptor_pool=_types_of(message))
         except (json_format.Error, AttributeError, KeyError) as error:
             raise BadValue(f"not a valid `{message.full_name}`: {error}") from None
     return result
@@ -208,12 +226,17 @@ def _from_message(value: Any) -> Any:
 
 def _from_well_known(message: Descriptor, value: Any) -> Any:
     if message.file.name == _WRAPPERS:
-        return _from_bytes(value.value) if isinstance(value.value, bytes) else value.value
+        convert = _readers(message)[0][1]
+        return value.value if convert is None else convert(value.value)
     if message.full_name == _DURATION:
         return value.ToNanoseconds() / 1e9
+    return _from_json_form(value, _types_of(message))
+
+
+def _from_json_form(value: Any, types: Any) -> Any:
     try:
         found = json_format.MessageToDict(
-            value, preserving_proto_field_name=True, descriptor_pool=message.file.pool
+            value, preserving_proto_field_name=True, descriptor_pool=types
         )
     except TypeError:
         # The schema lacks the type inside this Any.
@@ -246,7 +269,21 @@ def _element_reader(field: Descriptor) -> Convert | None:
     if field.enum_type is not None:
         names = {each.number: each.name for each in reversed(field.enum_type.values)}
         return lambda number: names.get(number, number)
+    if field.type == FieldDescriptor.TYPE_FLOAT:
+        return _from_float
     return _from_bytes if field.type == FieldDescriptor.TYPE_BYTES else None
+
+
+def _from_float(value: float) -> float:
+    """Return the shortest decimal number that a 32-bit float stands for, such as 0.1.
+
+    An integer of more than six significant digits stays exact, as 2**30 must.
+    """
+    for digits in (6,) if value.is_integer() or not math.isfinite(value) else (6, 7, 8, 9):
+        short = float(f"{value:.{digits}g}")
+        if _FLOAT.pack(short) == _FLOAT.pack(value):
+            return short
+    return value
 
 
 def _from_bytes(value: bytes) -> str:

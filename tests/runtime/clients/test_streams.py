@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from starlette.applications import Starlette
 from starlette.requests import Request
-from starlette.responses import HTMLResponse, Response, StreamingResponse
+from starlette.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
 from starlette.routing import Route
 from websockets.asyncio.client import connect
 from websockets.asyncio.server import ServerConnection, serve
@@ -21,6 +21,8 @@ from websockets.asyncio.server import ServerConnection, serve
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint
 from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.errors import Rejected
+from planc_runtime.clients.sse_parser import EventParser
 from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.web import client_spec, connected, served
@@ -146,6 +148,80 @@ def test_another_response_is_no_stream(path: str, error: str, outcome: Outcome) 
     asyncio.run(attempt())
 
 
+def test_the_parser_gives_the_same_blocks_wherever_the_stream_is_cut() -> None:
+    text = "event: a\r\ndata\r\n\r\nevent: b\n\ndata:\ndata:\rid\r\r"
+    wanted = [("", "a", None), (None, "b", None), ("\n", "message", "")]
+
+    for cut in range(len(text)):
+        parser = EventParser()
+        assert [*parser.feed(text[:cut]), *parser.feed(""), *parser.feed(text[cut:])] == wanted
+
+
+def moved_server() -> Starlette:
+    async def events(request: Request) -> Response:
+        body = 'event: empty\ndata:\n\nevent: end\ndata: "end"\n\ndata: end\n\n'
+        return Response(body, headers={"content-type": "Text/Event-Stream ; charset=utf-8"})
+
+    return Starlette(
+        routes=[
+            Route("/events/", events),
+            Route("/loop", lambda _: RedirectResponse("/loop", 302)),
+            Route("/write", lambda _: RedirectResponse("/events/", 303), methods=["POST"]),
+        ]
+    )
+
+
+@pytest.mark.parametrize(
+    ("field", "first", "received"),
+    [("event", "empty", "empty"), ("text", "", '"end"'), ("json", "end", "end")],
+)
+def test_an_empty_event_is_delivered_if_it_can_have_a_value(
+    field: str, first: str, received: str
+) -> None:
+    """Starlette redirects the request to the path with a final slash."""
+    operation = planc.operation("feed", (), planc.http("GET", "/events"), planc.var(field))
+    spec = client_spec("sse", operation)
+
+    async def check() -> None:
+        async with served(moved_server()) as port, connected(spec, port) as connection:
+            assert (await connection.invoke("feed", ())).value == first
+            assert (await subscribed(spec, port)).values[0] == received
+
+    asyncio.run(check())
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "status"), [("GET", "/loop", 302), ("POST", "/write", 303)]
+)
+def test_some_redirects_of_a_stream_are_not_followed(method: str, path: str, status: int) -> None:
+    spec = client_spec("sse", planc.operation("feed", (), planc.http(method, path), TEXT))
+
+    async def check() -> None:
+        async with served(moved_server()) as port, connected(spec, port) as connection:
+            reply = await connection.invoke("feed", ())
+        assert (reply.outcome, reply.fields["status"]) == (Outcome.UNKNOWN, status)
+
+    asyncio.run(check())
+
+
+def test_a_subscriber_never_reconnects_after_204() -> None:
+    requests, spec = [], feed("/")
+
+    async def dismiss(request: Request) -> Response:
+        requests.append(request)
+        return Response(status_code=204)
+
+    async def attempts() -> None:
+        async with served(Starlette(routes=[Route("/", dismiss)])) as port:
+            transport, node = transport_of(spec), Endpoint("n1", "127.0.0.1", port)
+            for _ in range(2):
+                with pytest.raises(Rejected, match="204"):
+                    await transport.subscribe(node, spec.operations["feed"], {})
+
+    asyncio.run(attempts())
+    assert len(requests) == 1
+
+
 # --- WebSocket ----------------------------------------------------------------------------------
 
 
@@ -226,3 +302,70 @@ def test_requests_have_their_outcomes_and_are_sent_once() -> None:
         ("fail", "stream refused: 403"),
     ]
     assert seen == ["connection", "a", "busy", "close", "connection", "b"]
+
+
+def test_a_dialogue_reads_stomp_frames_sends_heartbeats_and_hides_no_message() -> None:
+    seen: list[str] = []
+
+    async def broker(socket: ServerConnection) -> None:
+        seen.append(await socket.recv())
+        await socket.send('MESSAGE\nid:1\n\n{"v": "early"}\0')
+        await socket.send('CONNECTED\n\n{"session": "s1"}\0\n')
+        seen.extend([await socket.recv() for _ in range(3)])
+        await socket.send('MESSAGE\r\nid:2\r\n\r\n{"v": "end"}\0')
+        await socket.wait_closed()
+
+    steps = [
+        planc.dialogue_step(until=planc.contains(TEXT, "CONNECTED")),
+        planc.dialogue_step(body=JSON["session"]),
+        planc.dialogue_step(body="\n", every=0.01),
+    ]
+    listen = planc.http("LISTEN", "/", body="CONNECT")
+    operation = planc.operation("feed", (), listen, planc.or_none(JSON["v"]), dialogue=steps)
+
+    async def receive() -> Journal:
+        async with serve(broker, "127.0.0.1", 0) as server:
+            port = server.sockets[0].getsockname()[1]
+            return await subscribed(client_spec("websocket", operation), port)
+
+    assert asyncio.run(receive()).values == ["early", "end"]
+    assert seen == ["CONNECT", "s1", "\n", "\n"]
+
+
+@pytest.mark.parametrize(
+    ("method", "refused"), [("SEND", Outcome.FAIL), ("LISTEN", Outcome.UNKNOWN)]
+)
+def test_each_user_has_a_dialogue_of_its_own(method: str, refused: Outcome) -> None:
+    logins: list[str] = []
+
+    async def respond(socket: ServerConnection) -> None:
+        logins.append(user := (await socket.recv()))
+        if user == "nobody":
+            await socket.close(4403)
+            return
+        await socket.send("welcome")
+        if method == "LISTEN":
+            await socket.send(user)
+        async for _ in socket:
+            await socket.send(user)
+
+    steps = [
+        planc.dialogue_step(body=planc.text(planc.var("user"))),
+        planc.dialogue_step(until=TEXT == "welcome"),
+    ]
+    request = planc.http(method, "/", body=WORD if method == "SEND" else None)
+    who = planc.operation(
+        "who", ("user", "word"), request, TEXT, only_when=TEXT != "welcome", dialogue=steps
+    )
+
+    async def replies() -> list[Any]:
+        async with serve(respond, "127.0.0.1", 0) as server:
+            port = server.sockets[0].getsockname()[1]
+            async with connected(client_spec("websocket", who), port) as connection:
+                calls = (("a", "1"), ("b", "2"), ("a", "3"), ("nobody", "4"))
+                return [await connection.invoke("who", each) for each in calls]
+
+    *accepted, last = asyncio.run(replies())
+    assert [each.value for each in accepted] == ["a", "b", "a"]
+    assert (last.outcome, last.error) == (refused, "connection lost: closed with code 4403")
+    assert logins.count("a") == (1 if method == "SEND" else 2)
