@@ -229,6 +229,21 @@ def test_a_busy_script_does_not_finish_its_work_during_the_save(tmp_path):
     assert not (tmp_path / "flushed").exists()
 
 
+def test_gaps_reads_go_also_from_the_reports_of_earlier_releases(tmp_path):
+    root = build("go", tmp_path)
+    write(root, {"plans/shop.plan": PLAN % (command_of("go", root), CALM), "planc.yaml": GATED})
+    assert planc(root, "run")[0] == 0
+    assert "internal/unused/unused.go" in planc(root, "gaps")[1]
+
+    # Those releases stored only Go's own files, in `coverage/go`.
+    data = "reports/shop/scenarios/*/coverage"
+    shell(f"rm -r {data}/nodes {data}/lines.json reports/shop/coverage reports/shop/*e.xml", root)
+
+    output = planc(root, "gaps")[1]
+    assert "internal/unused/unused.go" in output
+    assert "main.go" not in output
+
+
 def test_workers_of_dask_are_merged(tmp_path):
     distributed = pytest.importorskip("distributed")
     root = build("go", tmp_path)
