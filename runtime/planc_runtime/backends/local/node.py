@@ -18,13 +18,11 @@ from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
+from planc_runtime.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
 from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 from planc_runtime.linux.process import process_tree_signals
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
-
-COVERAGE_TIMEOUT = 2.0
-"""The maximum number of seconds that a kill waits for coverage data to be written."""
 
 
 class LocalNode:
@@ -158,13 +156,13 @@ class LocalNode:
             return self._already_down()
         self._requested_state = NodeState.CRASHED
         await self._save_coverage(incarnation, signal.SIGKILL)
-        await self._control.send(incarnation, "kill", save=COVERAGE_TIMEOUT)
+        await self._control.send(incarnation, "kill", save=SAVE_TIMEOUT)
         return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
 
     @property
     def shutdown_seconds(self) -> float:
         """The time that `shut_down` may take, in addition to that of a kill."""
-        return 0.0 if self._coverage is None else self._policy.kill_after + 2 * COVERAGE_TIMEOUT
+        return 0.0 if self._coverage is None else self._policy.kill_after + 2 * SAVE_TIMEOUT
 
     async def shut_down(self) -> None:
         """End the node after its scenario. Many programs save their coverage only at an exit."""

@@ -139,7 +139,7 @@ class NodeSupervisor:
                 self._deadline = self._request_time() + message["kill_after"]
                 self._stop_signal = message["signal"]
             case "kill":
-                self._kill(save=0 if self._is_paused else message["save"])
+                self._kill(save=message["save"])
             case "signal":
                 self._send_message(reply=message["id"], pids=self._send(message["signal"]))
             case "host_fault":
@@ -163,7 +163,7 @@ class NodeSupervisor:
             alive = False
         elif alive and self._deadline is not None and time.monotonic() >= self._deadline:
             self._forced = True
-            self._kill(save=0 if self._is_paused else coverage_flush.TIMEOUT)
+            self._kill(save=coverage_flush.TIMEOUT)
             alive = False
         elif alive and self._stop_signal is not None:
             self._send_stop_signal(self._stop_signal)
@@ -190,7 +190,7 @@ class NodeSupervisor:
                 process_tree_signals.send(process.pid, number)
 
     def _kill(self, *, save: float) -> None:
-        if self._flusher is not None and save > 0:
+        if self._flusher is not None and save > 0 and not self._is_paused:
             self._flusher.save([p.pid for p in procfs.descendants(os.getpid())], save)
         self._request_time()
         # After the main process is reaped, its pid may be reused.
