@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -260,3 +261,26 @@ def test_workers_of_dask_are_merged(tmp_path):
     assert ran("go", root) == TRUTH
     table = (root / "reports/summary.md").read_text()
     assert "| component | lines | covered | calm | crash | only with faults |" in table
+
+
+def test_a_scenario_that_lost_data_is_not_selected_by_its_lines(tmp_path):
+    root = build("python", tmp_path)
+    suicide = 'os.kill(os.getpid(), 9) if word == "die" else None\n    if word == "plain"'
+    source = (root / "shop/server.py").read_text().replace('if word == "plain"', suicide)
+    dies = """
+scenario "dies" {
+  mortal
+  expect call caller.ask("die") fails
+  wait until not n1.running within 1min
+  start n1
+  wait until ready(n1) within 1min
+}"""
+    plan = PLAN % (command_of("python", root), CALM + dies)
+    write(root, {"shop/server.py": f"import os\n{source}", "plans/shop.plan": plan})
+    shell("git init -q", root)
+
+    status, output = planc(root, "run", "--on", "local", "--coverage")
+
+    assert status == 0, output
+    stored = json.loads((root / "reports/lines.json").read_text())
+    assert list(stored["scenarios"]) == ["plans/shop.plan::test_calm"]

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.atomic_write import write_atomically
 from planc.impact.work_tree import Blobs, WorkTree
+from planc_runtime.results.scenario_coverage import OmissionKind, ScenarioCoverage
 from planc_vocabulary.git_blob_hashes import blob_hash
 
 if TYPE_CHECKING:
@@ -121,8 +122,12 @@ def _store(
     write_atomically(reports / FILE, json.dumps(stored) + "\n")
 
 
-def _lines(tree: WorkTree, files: Blobs, folders: Iterable[Path]) -> dict[str, list[int]]:
-    """Return the union of the lines that some runs executed, or nothing if any data is corrupt."""
+def _lines(tree: WorkTree, files: Blobs, folders: Sequence[Path]) -> dict[str, list[int]]:
+    """Return the union of the lines that some runs executed, or nothing if any data is missing."""
+    records = filter(None, map(ScenarioCoverage.find, folders))
+    # A line that ran without being saved would exclude the scenario after a change to that line.
+    if any(e.kind is OmissionKind.LOST or e.own_language for r in records for e in r.omissions):
+        return {}
     found: dict[str, set[int]] = {}
     for data in read_coverage_data(folders):
         if data is None:
