@@ -1,22 +1,30 @@
 """Evaluator of the temporal conditions `eventually`, `stays`, `always`, `never` and `wait until`.
 
-Each condition is evaluated again after every observation. It is undecided if a node is down, there
-is no leader, or a node reports no status: `eventually` then keeps waiting, and `always` and `never`
-ignore the observation. The result is inconclusive if fewer than half of the observations decided
-the condition, or if it refers to a role that no node ever had.
+Each condition is evaluated again after every observation, and an invariant also whenever a node
+starts, ends or pauses. It is undecided if a node is down, there is no leader, or a node reports no
+status: `eventually` then keeps waiting, and `always` and `never` ignore the observation. The result
+is inconclusive if fewer than half of the observations decided the condition, or if it refers to a
+role that no node ever had.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Iterable, Sequence
+import contextvars
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.monitor import condition_observation_coverage
-from planc_runtime.engine.monitor.condition_sampler import Sample, is_plain, sample_condition
+from planc_runtime.engine.monitor.condition_sampler import (
+    Sample,
+    is_plain,
+    sample_condition,
+    sample_without_requests,
+)
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -55,6 +63,7 @@ class Conditions:
     overload: OverloadMonitor
     observer: Observer
     fanout: Fanout
+    controls: Controller
 
     async def becomes_true(
         self, condition: Any, within: float, since: float
@@ -217,6 +226,7 @@ class Conditions:
             self.context,
             self.recorder,
             self.observations,
+            self.controls,
             location,
         )
 
@@ -265,6 +275,7 @@ class InvariantMonitor:
     context: EvalContext
     recorder: Recorder
     observations: Observations
+    controls: Controller
     location: SourceLocation | None
     since: float = field(init=False)
     samples: int = 0
@@ -282,11 +293,49 @@ class InvariantMonitor:
 
     async def watch(self, *, until_violated: bool = False) -> None:
         """Evaluate the condition until cancelled. The first violation is kept as the evidence."""
-        while True:
-            await self.once()
-            if self.violation is not None and until_violated:
-                return
-            await self.context.observed()
+        with self._looking_at_changes():
+            while True:
+                await self.once()
+                if self.violation is not None and until_violated:
+                    return
+                await self.context.observed()
+
+    @contextlib.contextmanager
+    def _looking_at_changes(self) -> Iterator[None]:
+        """Evaluate the condition at each change of a node, since a restart can fit between two
+        polls.
+        """
+        task, variables = asyncio.current_task(), contextvars.copy_context()
+        assert task is not None
+        cancellations = task.cancelling()
+
+        def look(by_poll: bool) -> None:
+            # A poll wakes this task, unless it waits for a request of the condition.
+            is_woken = by_poll and self.quiet is not None
+            # A block heals its faults as soon as it has cancelled this task.
+            if not is_woken and task.cancelling() == cancellations:
+                variables.run(self.look)
+
+        self.observations.on_change.append(look)
+        try:
+            yield
+        finally:
+            self.observations.on_change.remove(look)
+
+    def look(self) -> None:
+        """Look for a violation in the current state. It is not counted as an observation."""
+        if self.violation is None:
+            self._keep_violation(
+                sample_without_requests(self.condition, self.context, self.observations, self.since)
+            )
+
+    def _keep_violation(self, sample: Sample) -> None:
+        if sample.holds is (not self.wanted) and self.violation is None:
+            self.violation, self.violated_at = sample, self.context.now()
+
+    async def finish(self) -> None:
+        """Evaluate the condition for the last time, while `watch` still runs."""
+        await self.once()
 
     async def once(self) -> None:
         sample = await sample_condition(
@@ -296,10 +345,10 @@ class InvariantMonitor:
         if sample.holds is None:
             self.unknown = evidence(sample)
             self.unobserved += bool(sample.unknowns)
-            return
-        self.samples += 1
-        if sample.holds is not self.wanted and self.violation is None:
-            self.violation, self.violated_at = sample, self.context.now()
+        else:
+            self.samples += 1
+        self._keep_violation(sample)
+        if self.violation is not None:
             self.recorder.check_failed(self.location)
 
     def verdict(self, wanted: str = "") -> Verdict:

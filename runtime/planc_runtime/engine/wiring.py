@@ -162,7 +162,9 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     context = context.with_readers({"ending": partial(ending_of, executor, faults=faults)})
 
     # Expectations.
-    conditions = Conditions(topology, context, recorder, observations, overload, observer, fanout)
+    conditions = Conditions(
+        topology, context, recorder, observations, overload, observer, fanout, controls
+    )
     explorer = StateMachineExplorer(topology, context, observer, executor, conditions)
     reserved_keys = ReservedKeys(config, context, oplog, phases)
     final_reads = FinalReads(
@@ -267,6 +269,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         certificates.for_probes,
         group_names.set_listed,
         HookRunner(context, commands, readiness).run,
+        observations.changed,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     node_starter = NodeStarter(config, topology, context, commands, waiter)

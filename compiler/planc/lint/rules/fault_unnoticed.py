@@ -2,8 +2,8 @@
 
 A fault that ends before the next operation is due has no visible effect. At 10/s, an operation
 starts every 100 ms, so half of all 50 ms partitions fall between two operations. Similarly,
-`always` samples nodes 20 times per second on the simulator and 10 times per second elsewhere, and
-it can miss shorter states.
+`always` reads a node's status 20 times per second on the simulator and 10 times per second
+elsewhere, and it can miss a status that lasts for less.
 """
 
 from __future__ import annotations

@@ -2,19 +2,31 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, prefetch, value_of
+from planc_runtime.plan.expr import (
+    AsyncExpr,
+    Binary,
+    Expr,
+    Field,
+    NamedValue,
+    prefetch,
+    subexpressions,
+    value_of,
+)
 from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
+from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
 from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
@@ -86,6 +98,37 @@ async def sample_condition(
     scope = replace(context.scope(), view=view, since=since, strict_types=True)
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
+    return _sample(condition, scope, view, observations)
+
+
+def sample_without_requests(
+    condition: Any, context: EvalContext, observations: Observations, since: float
+) -> Sample:
+    """Evaluate a condition at once. It is undecided if it depends on a value that needs a request.
+
+    No time passes and no task runs, so the schedule of a simulation stays the same.
+    """
+    view = HypotheticalView(context.view)
+    scope = replace(context.scope(), view=view, since=since, strict_types=True)
+    fetched = [part for part in subexpressions(condition) if isinstance(part, AsyncExpr)]
+    for part in reversed(fetched):
+        unread = StatusUnavailable(f"{part.describe()} was not read", responded_before=False)
+        scope.readings[id(part)] = False if _asks_if_down_node_is_ready(part, scope) else unread
+    return _sample(condition, scope, view, observations)
+
+
+def _asks_if_down_node_is_ready(part: AsyncExpr, scope: Scope) -> bool:
+    what, arguments = part.query
+    with contextlib.suppress(Missing):
+        if what == "ready" and isinstance(nodes := value_of(arguments[0], scope), NodeSet):
+            started = (node for node in nodes if isinstance(node, ClusterNode) and node.starts)
+            return any(not node.running and not node.completed for node in started)
+    return False
+
+
+def _sample(
+    condition: Any, scope: Scope, view: HypotheticalView, observations: Observations
+) -> Sample:
     found, missing = _evaluated(condition, scope)
     roles = tuple(view.asked)
     seen = _observed_values(condition, scope)

@@ -131,3 +131,5 @@ class Observer:
             self._recorder.emit("status", node=node.name, role=node.role, fields=status)
             self._observations.polled.notify_all()
         self._observations.record_role(node)
+        if changed:
+            self._observations.changed(by_poll=True)

@@ -60,6 +60,8 @@ class NodeListener:
     """Adds the node to the DNS answers for its groups, or removes it."""
     run_hook: Callable[[ClusterNode, str, bool, bool], Awaitable[Evidence]] | None = None
     """See `HookRunner.run`."""
+    changed: Callable[[], None] = lambda: None
+    """See `Observations.changed`."""
 
 
 class ClusterNode:
@@ -277,6 +279,7 @@ class ClusterNode:
         self._status, self._role, self.probe_error = UNKNOWN, None, why
         for probe_client in self._probe_clients.values():
             probe_client.drop()
+        self._listener.changed()
 
     def switch_address(self, host: str) -> None:
         """Connect to another of its addresses from now on."""
@@ -425,3 +428,4 @@ class ClusterNode:
         """Report that the node has started or gone down."""
         self._listener.set_listed(self, self.state in (NodeState.RUNNING, NodeState.PAUSED))
         self._listener.emit("node", node=self.name, state=self.state.value, proof=proof, **fields)
+        self._listener.changed()

@@ -105,8 +105,15 @@ class Observations:
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
         self.polled = Notifier()
         """Notifies after every poll of a node."""
+        self.on_change: list[Callable[[bool], None]] = []
+        """The functions that `changed` calls. They must not wait or change the nodes."""
 
-    # --- updates from the observer
+    # --- updates from the observer and the nodes
+
+    def changed(self, *, by_poll: bool = False) -> None:
+        """Report that a node has entered a state that may be over before a task can see it."""
+        for look in self.on_change:
+            look(by_poll)
 
     def answered(self, node: ClusterNode, unclear: str = "") -> None:
         """Record that a node reported a status, with the reason if its role is unclear."""

@@ -86,7 +86,7 @@ class Interpreter:
     async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
         for monitor, task in self._monitors:
-            await monitor.once()
+            await monitor.finish()
             task.cancel()
             monitor.record_verdict()
         await asyncio.gather(*(task for _, task in self._monitors), return_exceptions=True)

@@ -185,7 +185,7 @@ class BlockRunner:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 record.end, self._phases.load_since = self._context.now(), None
                 for monitor in monitors:
-                    await monitor.once()
+                    await monitor.finish()
                 self._cut_off(running.injector, record, early=until is not None)
                 running.stop()
                 # Operations that are still in flight complete against a healed system.
