@@ -8,7 +8,13 @@ from planc.vocabulary.expectations import HISTORY_PROPERTIES, NO_LOST_WRITES
 from planc_runtime.controls.defects import DEFECTS
 from planc_vocabulary.controls.argument_parser import ControlSettings, parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.controls.controls_by_property import CROSS_SERVICE_CONTROLS, PROPERTY_CONTROLS
+from planc_vocabulary.controls.controls_by_property import (
+    CROSS_SERVICE_CONTROLS,
+    FLOW_CONTROL,
+    INVARIANT_CONTROLS,
+    PROPERTY_CONTROLS,
+    RETRY_CONTROL,
+)
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 
@@ -36,6 +42,7 @@ def test_the_declared_controls_are_exactly_the_implemented_ones():
     declared = set().union(
         *PROPERTY_CONTROLS.values(),
         *CROSS_SERVICE_CONTROLS.values(),
+        {RETRY_CONTROL, FLOW_CONTROL, *INVARIANT_CONTROLS.values()},
         *map(controls_of, MEASURE_CONTROLS.values()),
     )
 
@@ -63,6 +70,7 @@ def test_the_manual_has_the_controls_of_every_property():
         ControlSettings("late-responses", delay=0.0125, share=0.005),
         ControlSettings("slowdown", delay=7200, onset="mark"),
         ControlSettings("no-recovery", fault=3),
+        ControlSettings("dropped-writes", when="overlap", operations=frozenset({"shop.pay"})),
         ControlSettings("error-responses", lines=frozenset()),
         ControlSettings("false-successes", load=False, lines=frozenset({7, 12})),
     ],
@@ -76,7 +84,8 @@ def test_the_settings_in_a_replay_command_are_those_of_the_run(settings):
     ("text", "message"),
     [
         ("stale", "there is no control `stale`"),
-        ("stale-reads:delay=1s", "has no setting `delay`; it has none"),
+        ("lost-data:delay=1s", "has no setting `delay`; it has none"),
+        ("dropped-writes:when=restart", "must be overlap or retry or sometimes, not `restart`"),
         ("late-responses:delay=soon", "must be a duration such as 500ms, not `soon`"),
         ("late-responses:share=0%", "must be above 0%"),
         ("no-recovery:fault=0", "the number of a fault, from 1"),

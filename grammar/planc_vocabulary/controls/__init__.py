@@ -2,5 +2,6 @@
 fail.
 
 `catalog` lists the controls, `controls_by_property` says which of them must break each property
-and measure, and `argument_parser` parses the argument of `--control`.
+and measure, `conditions` lists what they can be restricted to, and `argument_parser` parses the
+argument of `--control`.
 """

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.conditions import conditions_of, label_of
 
 SURVEY = "survey"
 """The name of a healthy run that records which controls are relevant. It applies no defect."""
@@ -45,6 +46,12 @@ class ControlSettings:
     """The plan's lines whose calls are affected. None means every call that the plan examines."""
     operations: frozenset[str] = frozenset()
     """Operations, as `CLIENT.NAME`, that are affected whatever their kind."""
+    when: str = ""
+    """The condition to which the defect is restricted, if there is one."""
+
+    @property
+    def label(self) -> str:
+        return label_of(self.name, self.when)
 
     def __str__(self) -> str:
         own, default = self._texts(), ControlSettings(self.name)._texts()
@@ -54,6 +61,7 @@ class ControlSettings:
     def _texts(self) -> dict[str, str]:
         lines = "+".join(map(str, sorted(self.lines or ()))) or "none"
         return {
+            "when": self.when,
             "delay": f"{_decimal(self.delay * 1000)}ms",
             "share": f"{_decimal(self.share * 100)}%",
             "fault": str(self.fault),
@@ -89,13 +97,15 @@ def parse_control(text: str) -> ControlSettings:
     name, _, rest = text.partition(":")
     if name not in CONTROLS:
         raise ValueError(f"there is no control `{name}`; the controls are {', '.join(CONTROLS)}")
-    allowed, values = CONTROLS[name].settings, {}
+    conditions, values = conditions_of(name), {}
+    allowed = (*CONTROLS[name].settings, *(["when"] if conditions else []))
+    forms = _FORMS | {"when": ("|".join(conditions), " or ".join(conditions))}
     for pair in rest.split(",") if rest else ():
         key, _, value = pair.partition("=")
         if key not in allowed:
             known = f"its settings are {', '.join(allowed)}" if allowed else "it has none"
             raise ValueError(f"the control `{name}` has no setting `{key}`; {known}")
-        pattern, expected = _FORMS[key]
+        pattern, expected = forms[key]
         if not re.fullmatch(pattern, value):
             raise ValueError(f"`{key}` of the control `{name}` must be {expected}, not `{value}`")
         values["onset" if key == "from" else key] = _value(key, value)

@@ -82,6 +82,29 @@ CONTROLS: dict[str, Control] = {
             settings=("operations",),
         ),
         Control(
+            "duplicated-retries",
+            "a request that is repeated with the same id is applied again",
+            "send a request twice in a flow, and let the query return one row for each time that "
+            "it was applied",
+            settings=("operations",),
+        ),
+        Control(
+            "wrong-values",
+            "responses carry wrong values",
+            "compare the value with what the flow has sent, or with another response",
+            settings=("operations",),
+        ),
+        Control(
+            "wrong-status",
+            "nodes report wrong states and roles",
+            "tighten the invariant so that some state of the nodes violates it",
+        ),
+        Control(
+            "brief-crash",
+            "all nodes crash for a moment",
+            "tighten the invariant so that it is violated while no node runs",
+        ),
+        Control(
             "reordered-writes",
             "a client's writes are applied in the wrong order",
             "let each client send several messages to the same queue, and consume them all",

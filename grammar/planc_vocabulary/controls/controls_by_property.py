@@ -56,3 +56,9 @@ CROSS_SERVICE_CONTROLS: dict[str, tuple[str, ...]] = {
     "at most once": ("duplicated-requests", "false-failures"),
     "agrees with": ("diverged-reads",),
 }
+
+RETRY_CONTROL = "duplicated-retries"
+"""It must break `appears ... per`, unless that allows duplicates."""
+FLOW_CONTROL = "wrong-values"
+INVARIANT_CONTROLS = {"status": "wrong-status", "running": "brief-crash"}
+"""The controls of `always` and `never`, by what they read."""

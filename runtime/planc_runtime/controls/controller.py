@@ -13,6 +13,7 @@ from typing import Any
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.controls.conditional_controls import provoked_conditions, with_conditions
 from planc_runtime.controls.controls_for_conditions import CallLog, LoggedCall
 from planc_runtime.controls.controls_for_properties import Derivation, property_of
 from planc_runtime.controls.defects import DEFECTS
@@ -24,7 +25,7 @@ from planc_runtime.controls.interception import (
     intercepted_http,
 )
 from planc_runtime.controls.result_records import Check, control_record, survey_record
-from planc_runtime.controls.run_interface import ControlledNode, Run
+from planc_runtime.controls.run_interface import ControlledNode, Invariant, Run
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
@@ -74,6 +75,15 @@ class Controller:
         is_fault = fault.kind != "start" and fault.record.hold is not InjectionStatus.SKIPPED
         if self._defect is not None and is_fault and not self._setting_up:
             await self._defect.fault_injected(fault)
+
+    async def invariant_observed(self, invariant: Invariant, *, last: bool) -> None:
+        if self._defect is not None and not self._setting_up:
+            await self._defect.invariant_observed(invariant, last=last)
+
+    def connected(self, subscriber: int, node: str) -> None:
+        """Note that a subscriber has opened its stream."""
+        if self._defect is not None:
+            self._defect.gate.connected(subscriber, node)
 
     def intercepted(self, spec: ClientSpec, client: Client, workload: str = "") -> ClientSpec:
         """Return a client whose requests pass through the control."""
@@ -182,6 +192,8 @@ class Controller:
         run, defect = self._run, self._defect
         measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
         requirements = Derivation(run, self._log, line, measured).of(expectation, window)
+        if defect is None and requirements.conditions:
+            requirements = with_conditions(requirements, provoked_conditions(run))
         reached = defect is not None and any(
             item.subject.reached_by(defect.effects, run.timeline())
             for item in requirements.items

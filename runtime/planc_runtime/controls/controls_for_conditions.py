@@ -105,12 +105,12 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
         yield Requirement(
             ControlSettings(name, load=False, lines=lines),
             Subject(lines=all_lines or frozenset({-1})),
-            shared=mixed or any(map(_is_permissive, parts)),
+            shared=mixed or any(map(is_permissive, parts)),
             relevant=bool(lines),
         )
 
 
-def _is_permissive(part: Expr) -> bool:
+def is_permissive(part: Expr) -> bool:
     """Return whether a subexpression excludes only one value, so that most responses satisfy it."""
     match part:
         case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key="latency"):
@@ -136,12 +136,12 @@ def _reads_node_state(parts: list[Expr]) -> bool:
         match part:
             case InRole() | CountBy() | Call(name="role" | "running"):
                 return True
-            case Field(key="status" | "role" | "running", owner=owner) if _names_nodes(owner):
+            case Field(key="status" | "role" | "running", owner=owner) if names_nodes(owner):
                 return True
     return False
 
 
-def _names_nodes(expression: Expr) -> bool:
+def names_nodes(expression: Expr) -> bool:
     """Return whether `x` in `x.status` is a node, because it can also be an HTTP response."""
     parts = list(subexpressions(expression))
     named = any(isinstance(part, OneNode | Cluster) for part in parts)

@@ -6,7 +6,8 @@ from planc_runtime.controls.detection_requirement_types import Requirement, Requ
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_vocabulary.controls.argument_parser import ControlSettings
-from planc_vocabulary.controls.controls_by_property import CROSS_SERVICE_CONTROLS
+from planc_vocabulary.controls.conditions import CONDITIONS, SOMETIMES
+from planc_vocabulary.controls.controls_by_property import CROSS_SERVICE_CONTROLS, RETRY_CONTROL
 
 
 def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requirements:
@@ -16,7 +17,7 @@ def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requi
             Requirement(ControlSettings(name), relevant=intercepted)
             for name in CROSS_SERVICE_CONTROLS["agrees with"]
         )
-        return Requirements(tuple(items), "no control changes the output of `exec`")
+        return Requirements(tuple(items), "no control changes the output of `exec`", (SOMETIMES,))
     selection = expectation.operations
     has_load = any(
         each.client is selection.client and selection.name in (each.mix or each.client.operations)
@@ -38,4 +39,10 @@ def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requi
         )
         for name in CROSS_SERVICE_CONTROLS[expectation.times]
     )
-    return Requirements(tuple(items))
+    retries = Requirement(
+        ControlSettings(RETRY_CONTROL, operations=operations),
+        relevant=expectation.shared_ids and expectation.at_most_once,
+    )
+    # With `per`, another attempt of the same request makes up for one that a rare defect hits.
+    conditions = tuple(CONDITIONS) if has_load and not expectation.shared_ids else ()
+    return Requirements((*items, retries), conditions=conditions)

@@ -5,12 +5,14 @@ detect.
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from planc_runtime.checkers import STREAM_PROPERTIES
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
 from planc_runtime.controls.controls_for_cross_service import cross_service_requirements
+from planc_runtime.controls.controls_for_flows import FlowCheck, flow_requirements
+from planc_runtime.controls.controls_for_invariants import InvariantCheck, invariant_requirements
 from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
@@ -28,7 +30,8 @@ from planc_runtime.plan.expectations import (
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.argument_parser import ControlSettings
-from planc_vocabulary.controls.catalog import CONTROLS, READS, WRITES
+from planc_vocabulary.controls.catalog import ACCUMULATING, CONTROLS
+from planc_vocabulary.controls.conditions import CONDITIONS, RESTART
 from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 from planc_vocabulary.measures import MEASURES_BY_LABEL, MeasureControls
 
@@ -39,14 +42,8 @@ _MARGIN = 1.2
 """A late response exceeds the limit by this factor."""
 _SLOWDOWN = 3
 _LEAST_DELAY = 0.001
-
-
-@dataclass(frozen=True, slots=True)
-class FlowCheck:
-    """An `expect` step in a flow of a workload."""
-
-    workload: Workload
-    flow: str
+_OF_ERRORS = frozenset({"availability", "error rate"})
+_WINDOWS_AFTER_RESTARTS = (WindowKind.ALL, WindowKind.AFTER_HEAL, WindowKind.OUTSIDE_FAULTS)
 
 
 class Derivation:
@@ -61,7 +58,9 @@ class Derivation:
 
     def of(self, expectation: Any, window: Window | None) -> Requirements:
         if isinstance(expectation, FlowCheck):
-            return _flow_requirements(expectation)
+            return flow_requirements(expectation)
+        if isinstance(expectation, InvariantCheck):
+            return invariant_requirements(expectation, self._run)
         if not any(isinstance(part, RunExpectation) for part in subexpressions(expectation)):
             return condition_requirements(expectation, self._line, self._calls, self._run)
         match expectation:
@@ -115,7 +114,10 @@ class Derivation:
             for control in PROPERTY_CONTROLS.get(name, ())
             if control not in ignored
         )
-        return Requirements(items, "its controls act on operations that the scenario does not send")
+        # A register shows only the loss of its last write, which a rare defect seldom hits.
+        is_coarse = name == _NO_LOST_WRITES and verbs.isdisjoint({"add", *ACCUMULATING})
+        exempt = "its controls act on operations that the scenario does not send"
+        return Requirements(items, exempt, () if is_coarse else tuple(CONDITIONS))
 
     def _obstacle(self, control: str, name: str, window: Window | None) -> str:
         kinds = {fault.kind for fault in injected_faults(self._run)}
@@ -145,7 +147,11 @@ class Derivation:
         highest = number * (1 + (self._number(tolerance) or 0))
         found = (self._sized(name, measure, highest, subject) for name in names)
         exempt = f"no control moves the {measure.name} in the direction that would violate it"
-        return Requirements(tuple(found), exempt)
+        # A limit on a rate tolerates the loss of some capacity, such as one node's.
+        is_of_errors = MEASURES_BY_LABEL[measure.name].of_outages or measure.name in _OF_ERRORS
+        is_after_restart = (subject.window or Window()).kind in _WINDOWS_AFTER_RESTARTS
+        conditions = (RESTART,) if is_of_errors and is_after_restart else ()
+        return Requirements(tuple(found), exempt, conditions)
 
     def _sized(self, name: str, measure: Measure, limit: float, subject: Subject) -> Requirement:
         match name:
@@ -203,20 +209,6 @@ class Derivation:
             return float(value_of(value, self._run.scope()))
         except (Missing, TypeError, ValueError):
             return None
-
-
-def _flow_requirements(check: FlowCheck) -> Requirements:
-    """Require a flow that reads what it has written to notice if the write is dropped."""
-    client = check.workload.client
-    verbs = [client.operations[each].meaning.verb for each in client.operations_within(check.flow)]
-    written = next((at for at, verb in enumerate(verbs) if at and verb in WRITES), len(verbs))
-    requirement = Requirement(
-        ControlSettings("dropped-writes"),
-        Subject(frozenset({check.workload.name})),
-        shared=True,
-        relevant=not READS.isdisjoint(verbs[written:]),
-    )
-    return Requirements((requirement,), "its flow has no write that a read follows")
 
 
 def property_of(expectation: Any) -> str | None:

@@ -57,10 +57,12 @@ class Requirement:
     """The reason why the control cannot be applied to this scenario."""
     relevant: bool = True
     """True if this run made the requests that the control acts on. It is valid for healthy runs."""
+    provoked: bool = True
+    """False if the scenario calls for the control's condition, but its load never produced it."""
 
     @property
     def control(self) -> str:
-        return self.settings.name
+        return self.settings.label
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,3 +72,5 @@ class Requirements:
     items: tuple[Requirement, ...] = ()
     exempt: str = "no built-in control changes what it checks"
     """The reason why no control applies, if none of the items is relevant."""
+    conditions: tuple[str, ...] = ()
+    """The conditions under which it must still detect one of the items."""

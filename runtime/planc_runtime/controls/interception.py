@@ -63,6 +63,20 @@ class Request:
         return "" if place is None else repr(self.args[place])
 
     @property
+    def steps(self) -> Sequence[Sequence[Any]]:
+        """The steps of a transaction as [function, key, value], or none for another form."""
+        steps = self.args[0] if len(self.args) == 1 else None
+        if isinstance(steps, list | tuple) and all(
+            isinstance(step, list | tuple) and len(step) == 3 for step in steps
+        ):
+            return steps
+        return ()
+
+    @property
+    def keys(self) -> frozenset[str]:
+        return frozenset([self.key] if self.key else (repr(key) for _, key, _ in self.steps))
+
+    @property
     def payload(self) -> Any:
         """The value that a write stores, or None."""
         pairs = zip(self.meaning.roles, self.args, strict=False)

@@ -29,14 +29,14 @@ def _in_path(key: str, path: str) -> bool:
 def body_values(text: str) -> frozenset[Hashable]:
     """Return the body of an HTTP response and, if it is JSON, every value inside it."""
     try:
-        return frozenset({text.strip(), *_nested(json.loads(text))})
+        return frozenset({text.strip(), *nested_values(json.loads(text))})
     except (ValueError, RecursionError):
         return frozenset({text.strip()})
 
 
-def _nested(value: Any) -> Iterator[Hashable]:
+def nested_values(value: Any) -> Iterator[Hashable]:
     if value is not None:
         yield canonical(value)
     if isinstance(value, dict | list):
         for each in value.values() if isinstance(value, dict) else value:
-            yield from _nested(each)
+            yield from nested_values(each)

@@ -13,6 +13,10 @@ from planc_runtime.controls.detection_requirement_types import Requirement, Requ
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.controls.argument_parser import ControlSettings
+from planc_vocabulary.controls.conditions import CONDITIONS, RETRY, SOMETIMES, label_of
+
+_ENOUGH_EFFECTS = 5
+"""A rare defect that acted less often can be missed by chance, which says nothing of the plan."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,24 +34,41 @@ def survey_record(
 ) -> dict[str, Any]:
     """List the controls of each expectation, and the settings for one run of each control."""
     runs: dict[str, ControlSettings] = {}
+    chosen = _chosen_conditional(checks)
     entries = {}
     for line, own in _by_line(checks, expectations).items():
         passed = all(each.result is Result.PASSED for each in expectations if each.line == line)
         by_control: dict[str, list[Requirement]] = {}
         for item in (item for check in own for item in check.requirements.items if item.relevant):
+            if item.settings.when and item.control not in chosen:
+                continue
             by_control.setdefault(item.control, []).append(item)
-            if passed and not item.obstacle:
+            if passed and not item.obstacle and item.provoked:
                 runs[item.control] = runs.get(item.control, item.settings).merged(item.settings)
         controls = {
             name: {
                 "shared": all(item.shared for item in items),
                 "obstacle": min(item.obstacle for item in items),
+                "unprovoked": ""
+                if any(item.provoked for item in items)
+                else CONDITIONS[items[0].settings.when].absent,
             }
             for name, items in by_control.items()
         }
         exempt = own[-1].requirements.exempt if own else Requirements().exempt
         entries[line] = {"controls": controls, "exempt": "" if controls else exempt}
     return {"expectations": entries, "runs": {name: str(each) for name, each in runs.items()}}
+
+
+def _chosen_conditional(checks: Sequence[Check]) -> set[str]:
+    """Choose one control of data and one of errors for each condition, to bound the runs."""
+    wanted = {item.control for check in checks for item in check.requirements.items}
+    chosen: dict[tuple[str, bool], str] = {}
+    for when, condition in CONDITIONS.items():
+        for name in condition.controls:
+            if (label := label_of(name, when)) in wanted:
+                chosen.setdefault((when, name == "error-responses"), label)
+    return set(chosen.values())
 
 
 def control_record(
@@ -57,10 +78,23 @@ def control_record(
     by_line = _by_line(checks, expectations)
     return {
         "effects": len(defect.effects),
-        "idle": "" if defect.effects else defect.idle,
-        "neutralized": defect.neutralized(),
+        "idle": "" if defect.effects else _why_idle(defect),
+        "neutralized": defect.neutralized() or _too_rare(defect),
         "reached": [line for line, own in by_line.items() if any(each.reached for each in own)],
     }
+
+
+def _why_idle(defect: Defect) -> str:
+    if defect.gate.has_held:
+        return defect.idle
+    return f"{defect.idle}, or {CONDITIONS[defect.settings.when].absent}"
+
+
+def _too_rare(defect: Defect) -> str:
+    count = len(defect.effects)
+    if defect.settings.when in (RETRY, SOMETIMES) and 0 < count < _ENOUGH_EFFECTS:
+        return f"the defect acted on only {count} of the requests, so it may be missed by chance"
+    return ""
 
 
 def _by_line(

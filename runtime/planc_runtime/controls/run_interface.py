@@ -17,7 +17,7 @@ from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import Launch, NodeFiles
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.entities import Service, Workload
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
@@ -33,9 +33,23 @@ class ControlledNode(FaultTarget, Protocol):
     launch: Launch | None
     starts: int
     held_down: bool
+    service: Service
 
     @property
     def files(self) -> NodeFiles: ...
+    @property
+    def known(self) -> bool: ...
+
+    def learn(self, status: Any, role: str | None) -> bool: ...
+
+
+class Invariant(Protocol):
+    """An `always` or `never` that is being watched."""
+
+    condition: Any
+
+    def look_at_roles(self) -> None:
+        """Record the nodes' roles, and look for a violation without letting another task run."""
 
 
 class Run(Protocol):

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
+from planc_runtime.controls.controls_for_invariants import InvariantCheck
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import (
@@ -298,6 +299,8 @@ class InvariantMonitor:
                 await self.once()
                 if self.violation is not None and until_violated:
                     return
+                if not until_violated:
+                    await self.controls.invariant_observed(self, last=False)
                 await self.context.observed()
 
     @contextlib.contextmanager
@@ -329,6 +332,13 @@ class InvariantMonitor:
                 sample_without_requests(self.condition, self.context, self.observations, self.since)
             )
 
+    def look_at_roles(self) -> None:
+        """See `Invariant`."""
+        if self.violation is None:
+            for node in self.topology.nodes():
+                self.observations.record_role(node)
+            self.look()
+
     def _keep_violation(self, sample: Sample) -> None:
         if sample.holds is (not self.wanted) and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
@@ -336,6 +346,7 @@ class InvariantMonitor:
     async def finish(self) -> None:
         """Evaluate the condition for the last time, while `watch` still runs."""
         await self.once()
+        await self.controls.invariant_observed(self, last=True)
 
     async def once(self) -> None:
         sample = await sample_condition(
@@ -382,6 +393,7 @@ class InvariantMonitor:
     def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
         keyword = "always" if self.wanted else "never"
-        self.recorder.record_expectation(
-            self.location, f"{keyword} {describe(self.condition)}", self.verdict()
-        )
+        with self.controls.check(self.location, InvariantCheck(self.condition)):
+            self.recorder.record_expectation(
+                self.location, f"{keyword} {describe(self.condition)}", self.verdict()
+            )

@@ -21,6 +21,8 @@ class ControlTerms(Record):
     """True if a failure of any other check of the scenario also counts as a detection."""
     obstacle: str = ""
     """The reason why the control cannot be applied, if there is one."""
+    unprovoked: str = ""
+    """The condition of the control that the load has failed to produce, if there is one."""
 
 
 class ExpectationControls(Record):

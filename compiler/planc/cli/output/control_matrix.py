@@ -16,6 +16,7 @@ _STYLES = {
     Result.COVERED: "green",
     Result.SURVIVED: "bold red",
     Result.INCONCLUSIVE: "yellow",
+    Result.NOT_PROVOKED: "bold red",
     Result.NOT_APPLIED: "bright_black",
     Result.NO_CONTROL: "bright_black",
 }

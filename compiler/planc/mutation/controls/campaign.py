@@ -43,7 +43,9 @@ def run_campaign(run: Runner, backends: Sequence[str], root: Path) -> Results:
             for control, argument in wanted_runs(each).items():
                 tests_by_control.setdefault(control, {})[each.test] = argument
         batches = [
-            Batch(control, folder / control, tests) for control, tests in tests_by_control.items()
+            # Stores of CI artifacts refuse a colon in a path.
+            Batch(control, folder / control.replace(":when=", "-when-"), tests)
+            for control, tests in tests_by_control.items()
         ]
         controlled: dict[str, dict[str, ScenarioRun]] = {each.test: {} for each in healthy}
         for batch, run_folders in zip(batches, run(backend, batches), strict=True):

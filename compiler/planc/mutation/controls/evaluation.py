@@ -68,7 +68,9 @@ def _pairs(
         for control, terms in entry.controls.items():
             run = controlled.get(control)
             obstacle = _health_problem(check, healthy) or terms.obstacle
-            if obstacle or run is None:
+            if terms.unprovoked and check.result != "failed":
+                yield Pair(line, check.text, control, Result.NOT_PROVOKED, terms.unprovoked)
+            elif obstacle or run is None:
                 reason = obstacle or "the run under the control did not take place"
                 result = Result.NOT_APPLIED if obstacle else Result.INCONCLUSIVE
                 yield Pair(line, check.text, control, result, reason)

@@ -13,7 +13,7 @@ from planc.atomic_write import write_atomically
 from planc.markup_escaping import markdown_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
 from planc.mutation.matrix_report_writer import findings_and_notes, write_matrix
-from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.conditions import control_labelled
 from planc_vocabulary.format_versions import CONTROL_MATRIX
 
 
@@ -33,7 +33,7 @@ def as_json(results: Results) -> dict[str, Any]:
         "version": CONTROL_MATRIX,
         "totals": results.totals,
         "counts": results.counts,
-        "controls": {name: each.defect for name, each in CONTROLS.items() if name in used},
+        "controls": {name: control_labelled(name).defect for name in sorted(used) if name},
         "findings": results.findings,
         "missed_gate": results.missed_gate,
         "notes": results.notes,

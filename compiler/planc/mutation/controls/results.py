@@ -8,7 +8,7 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.conditions import control_labelled
 
 _NOTHING_APPLIED = (
     "no control was applied to any scenario, so nothing was tested; choose scenarios that run "
@@ -23,8 +23,18 @@ class Result(StrEnum):
     SURVIVED = "survived"
     INCONCLUSIVE = "inconclusive"
     """The control was applied, and the expectation could not decide."""
+    NOT_PROVOKED = "not provoked"
+    """The scenario calls for the control's condition, but its load never produced it."""
     NOT_APPLIED = "not applied"
     NO_CONTROL = "no control"
+
+
+_OUTCOMES = {
+    Result.SURVIVED: "passes",
+    Result.INCONCLUSIVE: "is only inconclusive",
+    Result.NOT_PROVOKED: "cannot fail",
+}
+"""The results that are findings, each with what the expectation does."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,18 +54,18 @@ class Pair:
 
     @property
     def is_finding(self) -> bool:
-        return self.result in (Result.SURVIVED, Result.INCONCLUSIVE)
+        return self.result in _OUTCOMES
 
     @property
     def finding(self) -> str:
         if not self.is_finding:
             return ""
-        outcome = "passes" if self.result is Result.SURVIVED else "is only inconclusive"
-        return f"{self.line}  `{self.expectation}` {outcome} when {CONTROLS[self.control].defect}"
+        defect = control_labelled(self.control).defect
+        return f"{self.line}  `{self.expectation}` {_OUTCOMES[self.result]} when {defect}"
 
     @property
     def advice(self) -> str:
-        return CONTROLS[self.control].advice if self.is_finding else ""
+        return control_labelled(self.control).advice if self.is_finding else ""
 
 
 @dataclass(frozen=True, slots=True)

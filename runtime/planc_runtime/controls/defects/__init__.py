@@ -8,6 +8,7 @@ from planc_runtime.controls.defects import (
     read_write_defect_injectors,
     responses,
     transaction_defect_injectors,
+    wrong_values,
 )
 from planc_runtime.controls.defects.base import Defect
 
@@ -19,6 +20,10 @@ DEFECTS: dict[str, type[Defect]] = {
     "stale-reads": read_write_defect_injectors.StaleReads,
     "diverged-reads": read_write_defect_injectors.DivergedReads,
     "duplicated-requests": read_write_defect_injectors.DuplicatedRequests,
+    "duplicated-retries": wrong_values.DuplicatedRetries,
+    "wrong-values": wrong_values.WrongValues,
+    "wrong-status": wrong_values.WrongStatus,
+    "brief-crash": nodes.BriefCrash,
     "reordered-writes": read_write_defect_injectors.ReorderedWrites,
     "false-failures": read_write_defect_injectors.FalseFailures,
     "split-transactions": transaction_defect_injectors.SplitTransactions,

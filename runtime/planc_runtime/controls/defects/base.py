@@ -8,8 +8,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.controls.condition_gate import ConditionGate
 from planc_runtime.controls.interception import Origin, Request
-from planc_runtime.controls.run_interface import ControlledNode, Run
+from planc_runtime.controls.run_interface import ControlledNode, Invariant, Run
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -43,6 +44,7 @@ class Defect:
         self.now = run.world.now
         self.rng = run.rng("control", settings.name)
         self.effects: list[Effect] = []
+        self.gate = ConditionGate(settings.when, run)
         self._verbs = CONTROLS[settings.name].verbs
         self._successes: dict[str, tuple[Reply, float]] = {}
 
@@ -51,6 +53,9 @@ class Defect:
 
     async def fault_injected(self, fault: ActiveFault) -> None:
         """React after a fault has been injected."""
+
+    async def invariant_observed(self, invariant: Invariant, *, last: bool) -> None:
+        """React after an `always` or `never` has been evaluated."""
 
     async def finish(self) -> None:
         """Clean up after the last expectation."""
@@ -62,6 +67,10 @@ class Defect:
     def applies_to(self, request: Request) -> bool:
         fits = not self._verbs or request.verb in self._verbs or self.names(request)
         return request.origin.from_plan and fits
+
+    def acts(self, request: Request, reply: Reply | None = None) -> bool:
+        """Return whether the control's condition holds. Ask once, when nothing else is missing."""
+        return self.gate.holds(request, reply)
 
     def names(self, request: Request) -> bool:
         """Return whether the control's settings name the operation of a request."""
@@ -82,7 +91,9 @@ class Defect:
         """Observe a request and the response that its client receives."""
 
     async def handle(self, request: Request) -> Reply:
-        reply = await (self.alter(request) if self.applies_to(request) else request.send())
+        async with self.gate.in_flight(request):
+            reply = await (self.alter(request) if self.applies_to(request) else request.send())
+        self.gate.answered(request, reply)
         self.observe(request, reply)
         return reply
 

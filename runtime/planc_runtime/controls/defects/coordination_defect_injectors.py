@@ -33,7 +33,7 @@ class DoubleGrants(Defect):
 
     async def alter(self, request: Request) -> Reply:
         start = self.now()
-        if request.key in self._held:
+        if request.key in self._held and self.acts(request):
             # A lock service may block instead of refusing, so the request is not sent. A lease may
             # have expired meanwhile, so the next request goes to the system again.
             self._held.discard(request.key)
@@ -44,7 +44,7 @@ class DoubleGrants(Defect):
                 self._held.add(request.key)
             if succeeded(reply) or reply.outcome is Outcome.UNKNOWN:
                 return reply
-            if not self.has_succeeded(request):
+            if not self.has_succeeded(request) or not self.acts(request, reply):
                 return reply
         self.record(request, start)
         return self.success(request)
@@ -84,7 +84,7 @@ class RepeatedIds(Defect):
             return reply
         lock = request.key if request.verb == "acquire" else ""
         sequence = (request.origin.workload, request.name, lock)
-        if (earlier := self._last.pop(sequence, None)) is None:
+        if (earlier := self._last.pop(sequence, None)) is None or not self.acts(request, reply):
             self._last[sequence] = reply
             return reply
         self.record(request, start)
@@ -100,7 +100,7 @@ class DuplicatedDeliveries(Defect):
 
     def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
         record()
-        if not self.effects or self.rng.random() < 0.1:
+        if self.gate.holds_for_delivery(subscriber) and self._is_due():
             self.record_delivery(workload)
             record()
 
@@ -112,10 +112,13 @@ class DuplicatedDeliveries(Defect):
             self.record(request, start)
             return replace(earlier)
         reply = await self.send(request)
-        # Each repetition uses up a request. Consumers must keep up, so not every one is repeated.
-        if _delivers(reply) and (not self.effects or self.rng.random() < 0.1):
+        if _delivers(reply) and self.acts(request, reply) and self._is_due():
             request.session[slot] = reply
         return reply
+
+    def _is_due(self) -> bool:
+        # Each repetition uses up a request. Consumers must keep up, so not every one is repeated.
+        return not self.effects or self.rng.random() < 0.1
 
 
 class MissedDeliveries(Defect):
@@ -127,7 +130,8 @@ class MissedDeliveries(Defect):
 
     def deliver(self, workload: str, subscriber: int, record: Callable[[], None]) -> None:
         self._received[subscriber] += 1
-        if self._received[subscriber] % _MISSED_PERIOD == 2:
+        is_due = self._received[subscriber] % _MISSED_PERIOD == 2
+        if is_due and self.gate.holds_for_delivery(subscriber):
             self.record_delivery(workload)
         else:
             record()
@@ -139,7 +143,7 @@ class MissedDeliveries(Defect):
             return reply
         count = request.session[slot] = request.session.get(slot, 0) + 1
         # The first delivery is kept, because a gap only shows between two deliveries.
-        if count % _MISSED_PERIOD != 2:
+        if count % _MISSED_PERIOD != 2 or not self.acts(request, reply):
             return reply
         self.record(request, start)
         return await request.send()

@@ -1,5 +1,5 @@
-"""Deliberate node-level defects: data lost on restart, nodes that never recover, and isolated
-replicas.
+"""Deliberate node-level defects: data lost on restart, nodes that never recover or crash briefly,
+and isolated replicas.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from planc_runtime.controls.key_matching import body_values, same_key
 from planc_runtime.controls.run_interface import (
     STOPPING_FAULTS,
     ControlledNode,
+    Invariant,
     Run,
     injected_faults,
 )
@@ -134,6 +135,18 @@ class NoRecovery(Defect):
             node.held_down = True
         await _kill_all(self.run)
         self.run.note("the control no-recovery has stopped all nodes permanently")
+
+
+class BriefCrash(Defect):
+    """Acts when an invariant ends, so that the statements before that run undisturbed."""
+
+    idle = "no node was running when the invariant ended"
+
+    async def invariant_observed(self, invariant: Invariant, *, last: bool) -> None:
+        if last and (stopped := await _kill_all(self.run)):
+            self.effects.append(Effect(self.now(), self.now()))
+            self.run.note("the control brief-crash restarts all nodes")
+            await asyncio.gather(*(node.start() for node in stopped))
 
 
 class IsolatedReplicas(Defect):

@@ -38,12 +38,12 @@ class DroppedWrites(Defect):
             reply = await self.send(request)
             self._stored[kind] += succeeded(reply)
             return reply
-        if request.verb != "txn":
-            reply = await self.acknowledge(request)
-        elif has_write_steps(request):
-            reply = await drop_write_steps(request, self)
-        else:
+        is_transaction = request.verb == "txn"
+        if (is_transaction and not has_write_steps(request)) or not self.acts(request):
             return await request.send()
+        reply = await (
+            drop_write_steps(request, self) if is_transaction else self.acknowledge(request)
+        )
         if reply.outcome is Outcome.OK:
             self.record(request, start)
         return reply
@@ -65,7 +65,9 @@ class StaleReads(Defect):
             return reply
         old = self._cache.setdefault((request.name, canonical(request.args)), reply)
         changed = canonical(old.value) != canonical(reply.value)
-        if not changed or (self.effects and self.rng.random() >= _STALE_SHARE):
+        if not changed or not self.acts(request, reply):
+            return reply
+        if self.effects and self.rng.random() >= _STALE_SHARE:
             return reply
         self.record(request, start)
         return replace(old, node=reply.node)
@@ -82,7 +84,7 @@ class DivergedReads(Defect):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
-        if reply.outcome is not Outcome.OK:
+        if reply.outcome is not Outcome.OK or not self.acts(request, reply):
             return reply
         self.record(request, start)
         # A source that is compared with itself still agrees, so that check survives.
@@ -105,7 +107,7 @@ class DuplicatedRequests(Defect):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
-        if succeeded(reply) and succeeded(await request.send()):
+        if succeeded(reply) and self.acts(request, reply) and succeeded(await request.send()):
             self.record(request, start)
             self._has_named |= self.names(request)
             if request.verb in ("increment", "decrement"):
@@ -163,7 +165,9 @@ class FalseFailures(Defect):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
-        if not succeeded(reply) or (self.effects and self.rng.random() < 0.5):
+        if not succeeded(reply) or not self.acts(request, reply):
+            return reply
+        if self.effects and self.rng.random() < 0.5:
             return reply
         self.record(request, start)
         return Reply(Outcome.FAIL, error="409", node=reply.node, error_class=ReplyClass.REJECTED)

@@ -78,6 +78,8 @@ class ErrorResponses(_Selective):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
+        if not self.acts(request, reply):
+            return reply
         self.record(request, start)
         # The system has received the request, so the outcome is unknown and not a failure.
         fields = response_fields(500, "Internal Server Error")

@@ -24,27 +24,17 @@ _LONGEST_PAUSE = 0.02
 _ATTEMPTS = 5
 
 
-def _steps(request: Request) -> Sequence[Sequence[Any]]:
-    """Return the steps of a transaction as [function, key, value], or none for another form."""
-    steps = request.args[0] if len(request.args) == 1 else None
-    if isinstance(steps, list | tuple) and all(
-        isinstance(step, list | tuple) and len(step) == 3 for step in steps
-    ):
-        return steps
-    return ()
-
-
 def _is_read(step: Sequence[Any]) -> bool:
     return step[0] in (STEPS["read"], "read", "get")
 
 
 def has_write_steps(request: Request) -> bool:
-    return not all(map(_is_read, _steps(request)))
+    return not all(map(_is_read, request.steps))
 
 
 async def drop_write_steps(request: Request, defect: Defect) -> Reply:
     """Send only the reads of a transaction, and report that all its steps were committed."""
-    steps = _steps(request)
+    steps = request.steps
     reads = [step for step in steps if _is_read(step)]
     reply = await request.transport((reads,)) if reads else await defect.acknowledge(request)
     results = reply.value if reads else []
@@ -62,8 +52,8 @@ class SplitTransactions(Defect):
     idle = "no transaction of several steps was committed"
 
     async def alter(self, request: Request) -> Reply:
-        steps, start = _steps(request), self.now()
-        if len(steps) < 2:
+        steps, start = request.steps, self.now()
+        if len(steps) < 2 or not self.acts(request):
             return await request.send()
         results: list[Any] = []
         for step in steps:
@@ -108,7 +98,7 @@ class TornReads(Defect):
             return reply
         old, self._previous[slot] = self._previous.get(slot), reply.value
         torn = _torn(old, reply.value)
-        if torn in (old, reply.value):
+        if torn in (old, reply.value) or not self.acts(request, reply):
             return reply
         self.record(request, start)
         return replace(reply, value=torn)

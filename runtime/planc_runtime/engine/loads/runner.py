@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.controls_for_properties import FlowCheck
+from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.delivery_limit import delivery_limit
@@ -87,7 +87,7 @@ class LoadRunner:
                 ):
                     measured = f"{verdict.measured}, {delay}"
                     verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
-                with self.controls.check(check.location, FlowCheck(workload, name)):
+                with self.controls.check(check.location, FlowCheck(workload, name, check)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 
     async def drive_workload(

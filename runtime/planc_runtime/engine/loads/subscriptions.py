@@ -71,6 +71,8 @@ class _Journal:
     ) -> None:
         if self.budget is not None and error is None:
             self.budget.count_connection(self.process)
+        if error is None:
+            self.runner.controls.connected(self.process, node)
         self.record(CONNECT, node, position, error, began, error_class)
 
     def received(self, node: str, value: Any) -> None:
