@@ -2,6 +2,9 @@
 
     python -m tests.ground_truth [--seeds 5] [--from 1] [--shapes 4] [-n 2] [FAMILY[/BEHAVIOUR] ...]
 
+A name can be a pattern: `'*@overlap'` selects every family under a condition, and `'*+grpc'` every
+family through a protocol. Without a name, the families run by themselves, over HTTP.
+
 Exits with 1 if a verdict is wrong.
 """
 
@@ -12,10 +15,12 @@ import sys
 import tempfile
 from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 from .families import FAMILIES
 from .grid import SCENARIO, Comparison, Truth, cells, compare
+from .variants import GRID
 
 RESULTS = ("passed", "failed", "inconclusive")
 
@@ -23,8 +28,13 @@ RESULTS = ("passed", "failed", "inconclusive")
 def run(job: tuple[str, str, int, int]) -> list[list[Comparison]]:
     name, behaviour, seed, shapes = job
     with tempfile.TemporaryDirectory() as folder:
-        chosen = cells(FAMILIES[name], behaviour, seed, shapes)
+        chosen = cells(GRID[name], behaviour, seed, shapes)
         return [compare(cell, Path(folder)) for cell in chosen]
+
+
+def _selects(pattern: str, name: str, behaviour: str) -> bool:
+    family, _, wanted = pattern.partition("/")
+    return fnmatchcase(name, family) and fnmatchcase(behaviour, wanted or "*")
 
 
 def main() -> int:
@@ -39,9 +49,9 @@ def main() -> int:
     jobs = [
         (name, behaviour, seed, chosen.shapes)
         for seed in range(chosen.first, chosen.first + chosen.seeds)
-        for name, family in FAMILIES.items()
+        for name, family in (GRID if chosen.names else FAMILIES).items()
         for behaviour in family.behaviours
-        if not chosen.names or {name, f"{name}/{behaviour}"} & set(chosen.names)
+        if any(_selects(pattern, name, behaviour) for pattern in chosen.names or ["*"])
     ]
     if not jobs:
         parser.error(f"the families are {', '.join(FAMILIES)}")

@@ -70,7 +70,7 @@ def _diverse(shapes: list[dict], count: int, rng: random.Random) -> list[dict]:
 
 def compare(cell: Cell, project: Path) -> list[Comparison]:
     """Run a cell. Expectations whose truth is not defined in it are left out."""
-    run = run_plan(project, cell.plan(), cell.seed, cell.family.backend)
+    run = run_plan(project, cell.plan(), cell.seed, cell.family.backend, cell.family.files)
     summary, behaviour = run.summary, cell.family.behaviours[cell.behaviour]
     reported = summary.expectations[-len(cell.rows()) :]
     assert len(reported) == len(cell.rows()), f"{cell}: {summary.verdict}: {summary.because}"
@@ -87,7 +87,7 @@ def compare(cell: Cell, project: Path) -> list[Comparison]:
 
 def _truth(behaviour: Behaviour, quality: str, exposed: bool) -> Truth | None:
     if quality in behaviour.breaks.split():
-        return Truth.BROKEN if exposed else None
+        return Truth.BROKEN if exposed or behaviour.provoked else None
     if quality in behaviour.undefined.split():
         return None
     if behaviour.breaks or quality in behaviour.unprovable.split():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from string import Template
 
 
@@ -22,6 +22,8 @@ class Behaviour:
     """These qualities depend on the shape, so any verdict on them is accepted."""
     unprovable: str = ""
     """These qualities hold, but no run can prove it: their expectations may be inconclusive."""
+    provoked: bool = False
+    """True if the run must provoke the defect. Its expectations then never pass."""
 
 
 @dataclass(frozen=True)
@@ -35,6 +37,8 @@ class Family:
     shapes: Mapping[str, Sequence[object]]
     """The values of each dimension. Every combination is a shape."""
     backend: str = "sim"
+    files: Mapping[str, str] = field(default_factory=dict)
+    """Further files that the plan needs, by name."""
 
     def all_shapes(self) -> list[dict[str, object]]:
         rows = itertools.product(*self.shapes.values())

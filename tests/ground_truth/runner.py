@@ -7,6 +7,7 @@ import io
 import linecache
 import runpy
 import shutil
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -36,12 +37,19 @@ def verdict_and_reason(project: Path, template: str, behaviour: str) -> tuple[st
     return summary.verdict.value, "\n".join([summary.because, *lines, *summary.remarks])
 
 
-def run_plan(project: Path, text: str, seed: int = 0, backend: str = "sim") -> Run:
+def run_plan(
+    project: Path,
+    text: str,
+    seed: int = 0,
+    backend: str = "sim",
+    files: Mapping[str, str] | None = None,
+) -> Run:
     """Run the only scenario of a plan. The project folder is created, and can be used again."""
     if not (project / "plans").exists():
         shutil.copytree(SERVICES, project / "plans")
         (project / "planc.yaml").write_text("plans: plans\n")
-    (project / "plans/cell.plan").write_text(text)
+    for name, content in {"cell.plan": text, **(files or {})}.items():
+        (project / "plans" / name).write_text(content)
     with contextlib.chdir(project):
         output = io.StringIO()
         with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):

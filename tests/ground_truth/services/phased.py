@@ -28,7 +28,7 @@ class Phased(Service):
         }.get(phase, (0, 0))
 
     def shows(self, defect):
-        if self.defect == defect and self.span[0] < self.elapsed() < self.span[1]:
+        if self.defect == defect and self.is_due() and self.span[0] < self.elapsed() < self.span[1]:
             self.expose()
             return True
         return False

@@ -12,12 +12,14 @@ class Resources(Service):
         self.errors = 0
 
     async def on_visit(self, _):
-        if not self.has("healthy"):
+        if not self.has("healthy") and self.is_due():
             self.expose()
         if self.has("leaks_files"):
             self.leaked.append(os.open(self.node.data / "journal", os.O_RDONLY))
         if self.has("leaks_memory"):
             self.leaked.append(os.urandom(400_000))
+        if self.has("leaks_much_memory"):
+            self.leaked.append(os.urandom(2_000_000))
         self.errors += self.has("counts_errors", "renames_label")
 
     async def on_metrics(self, _):

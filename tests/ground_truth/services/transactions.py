@@ -56,7 +56,9 @@ class Database(Service):
         self._book(source, -amount)
         if self.has("torn_transfers"):
             await asyncio.sleep(5 * STEP)
-        if self.has("loses_credits") and self.random.random() < 0.1:
+        if self.has("forgets_credits") or (
+            self.has("loses_credits") and self.random.random() < 0.1
+        ):
             self.expose()
         else:
             self._book(target, amount)

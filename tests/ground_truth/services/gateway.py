@@ -1,0 +1,51 @@
+"""A stateless gateway in front of a reference service, so that a restart loses no data.
+
+It tells the service when it has been restarted. With `mutes`, it then also loses some messages of
+the streams that it passes on.
+"""
+
+import asyncio
+import contextlib
+import json
+
+from reference import Service, Status
+
+
+class Gateway(Service):
+    def __init__(self, node):
+        super().__init__(node)
+        self.origin = node.peers[-1]
+
+    async def handle(self, operation, key, body, session):
+        if operation == "metrics":
+            return Status(200)
+        if "origin" not in session:
+            session["origin"] = await self.connect("http")
+        reader, writer = session["origin"]
+        text = json.dumps({**body, "via_restarted": self.restarted})
+        head = f"POST /{operation}/{key} HTTP/1.1\r\ncontent-length: {len(text)}\r\n\r\n"
+        writer.write((head + text).encode())
+        words = (await reader.readuntil(b"\r\n\r\n")).split()
+        return Status(int(words[1]), (await reader.readexactly(int(words[-1]))).decode())
+
+    async def connect(self, port):
+        return await asyncio.open_connection(self.origin.address, self.origin.ports[port])
+
+    async def stream(self, reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
+            messages, origin = await self.connect("gossip")
+            with contextlib.closing(origin):
+                origin.write(await reader.readuntil(b"\r\n\r\n"))
+                writer.write(await messages.readuntil(b"\r\n\r\n"))
+                while not reader.at_eof():
+                    message = await messages.readuntil(b"\n\n")
+                    if not (self.after_restart("mutes") and self.random.random() < 0.2):
+                        writer.write(message)
+
+    async def run(self):
+        await asyncio.start_server(self.stream, self.node.address, self.node.ports["gossip"])
+        await super().run()
+
+
+async def main(node):
+    await Gateway(node).run()
