@@ -56,6 +56,9 @@ VERBS: dict[str, Verb] = {
 PUBLISHING_VERBS = frozenset({"enqueue", "append", "add", "push", "write", "cas"})
 """The verbs whose values a subscriber can be owed."""
 
+READING_VERBS = frozenset({"read", "contains", "read_all", "watch"})
+"""The verbs that change nothing. An operation without a known verb may change anything."""
+
 STEPS = {"read": "r", "append": "append", "write": "w"}
 """The verbs of transaction steps, mapped to their names in a history."""
 

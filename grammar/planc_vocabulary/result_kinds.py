@@ -50,6 +50,7 @@ class ResultKind(StrEnum):
     FAULT_WITHOUT_EFFECT = "fault_without_effect"
     FAULT_WITHOUT_LOAD = "fault_without_load"
     FAULT_UNSUPPORTED = "fault_unsupported"
+    NODE_NOT_ASKED = "node_not_asked"
     WORKLOAD_IDLE = "workload_idle"
     WORKLOAD_UNANSWERED = "workload_unanswered"
     MISSING_COLUMN = "missing_column"

@@ -6,7 +6,9 @@ FIRST = 1
 """The version for a plan that pins a seed but no version. Such plans were written before the
 simulator had versions.
 """
-CURRENT = 2
+SEEKS_CONDITIONS = 3
+"""The first version whose loads send bursts and return to restarted nodes."""
+CURRENT = 3
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

@@ -13,6 +13,7 @@ from importlib.metadata import entry_points
 from typing import cast
 
 from planc_runtime.clients.flow_connection import FlowConnection
+from planc_runtime.clients.homing import Homing
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.routing import RoutedConnection
 from planc_runtime.clients.spec import ClientSpec, Endpoint
@@ -32,6 +33,7 @@ def connect(
     clock: Callable[[], float],
     rng: random.Random,
     start: int = 0,
+    homing: Homing | None = None,
 ) -> Connection:
     """Return a connection for one logical client. Nothing is sent before its first operation.
 
@@ -39,6 +41,8 @@ def connect(
     """
     transport = transport_of(spec)
     routed = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
+    if homing is not None:
+        homing.attach(routed)
     connection: Connection = routed
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)

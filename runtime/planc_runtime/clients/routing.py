@@ -65,6 +65,9 @@ class RoutedConnection:
         self._clock = clock
         self._rng = rng
         self.at = start % max(1, len(self._endpoints))
+        self._home = self.at
+        self._left: Endpoint | None = None
+        """A node that the client has left without an error, so that its connection is open."""
         self._fast_path = transport if isinstance(transport, FastPathTransport) else None
         self._permanent = False
         """True if the last refusal was permanent."""
@@ -90,7 +93,22 @@ class RoutedConnection:
         if not self._chosen:
             self._choose()
         self._chosen = False
+        if self._left is not None:
+            left, self._left = self._left, None
+            await self._transport.drop(left)
         return await self._try_nodes(operation_spec, scope, self._clock() + self._spec.timeout)
+
+    @property
+    def home(self) -> str:
+        """The client's first node."""
+        return self._endpoints[self._home].node
+
+    def move_home(self) -> bool:
+        """Send the next operation to the first node, and return whether that is a change."""
+        if self.at == self._home:
+            return False
+        self._left, self.at = self._endpoints[self.at], self._home
+        return True
 
     def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
         """Return a fast-path sender for an operation, if the transport supports one."""

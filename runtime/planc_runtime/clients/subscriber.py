@@ -62,7 +62,9 @@ class Subscriber:
         self._endpoints = endpoints
         self._observer = observer
         self._clock = clock
-        self._at = start
+        self._at = self._home = start % len(endpoints)
+        self._node: str | None = None
+        """The node whose stream it is reading."""
         self._lifetime = lifetime
         self._limit: asyncio.Timeout | None = None
         self.position: Any = None
@@ -79,6 +81,23 @@ class Subscriber:
         """Leave the current connection."""
         if self._limit is not None and not self._limit.expired():
             self._limit.reschedule(asyncio.get_running_loop().time())
+
+    @property
+    def home(self) -> str:
+        """Its first node."""
+        return self._endpoints[self._home].node
+
+    @property
+    def can_move(self) -> bool:
+        return len(self._endpoints) > 1 and self._spec.route != "leader"
+
+    def move_home(self) -> bool:
+        """Connect to the first node next, and return whether it leaves a stream for that."""
+        if self._node == self.home:
+            return False
+        self._at = self._home
+        self.reconnect()
+        return self._node is not None
 
     def stay(self) -> None:
         """Stop leaving connections after their lifetime."""
@@ -130,6 +149,7 @@ class Subscriber:
         return stream
 
     async def _read(self, stream: MessageStream, node: str) -> None:
+        self._node = node
         try:
             async with asyncio.timeout(self._lifetime) as self._limit:
                 while True:
@@ -137,7 +157,7 @@ class Subscriber:
         except (TimeoutError, NotSent, NoResponse):
             pass
         finally:
-            self._limit = None
+            self._limit = self._node = None
             stream.close()
 
     def _handle(self, fields: dict[str, Any], node: str) -> None:

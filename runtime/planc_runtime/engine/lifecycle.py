@@ -31,6 +31,7 @@ from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
+from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.engine.verdicts.scenario_verdict import (
     OutOfTime,
     ScenarioOutcome,
@@ -70,6 +71,7 @@ class Lifecycle:
     crash_loops: CrashLoops
     aborts: AbortMonitor
     missed_deadlines: MissedDeadlines
+    reach: Reach
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed = False
@@ -86,8 +88,9 @@ class Lifecycle:
         finally:
             try:
                 try:
+                    body_end = self.context.now() if completed else None
                     await self._heal()
-                    await self._check()
+                    await self._check(body_end)
                 finally:
                     self._store()
                 if completed:
@@ -154,13 +157,14 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="heal")
         await self.faults.heal_all()
 
-    async def _check(self) -> None:
-        """Check the remaining invariants and determine the verdict."""
+    async def _check(self, body_end: float | None) -> None:
+        """Check what remains and determine the verdict. `body_end` is None after an error."""
         self.recorder.emit("scenario", phase="check")
         await self.interpreter.check_invariants()
+        unreached = [] if body_end is None else await self.reach.examine(body_end)
         await self.crash_loops.check()
         await check_hand_back(self.topology.world, self.config.declaration, self.recorder.summary)
-        self.outcome.conclude()
+        self.outcome.conclude(unreached)
         with writing(self.config.folder):
             await self.controls.finish()
         because = self.recorder.summary.because

@@ -21,6 +21,7 @@ from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
@@ -82,6 +83,8 @@ from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.queue_drain import QueueDrain
+from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
+from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.injector import FaultInjector
@@ -190,6 +193,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     baselines = Baselines(config, world, context, recorder, phases)
     sources = SourceReader(fanout, executor)
     cross_service_checks = CrossServiceChecks(context, oplog, phases, faults, overload, sources)
+    overlap_check = OverlapCheck(oplog, phases)
     evaluator = ExpectationEvaluator(
         context,
         oplog,
@@ -203,6 +207,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         measure_checks,
         baselines,
         cross_service_checks,
+        overlap_check,
     )
     inconclusive = InconclusiveReasons(
         config, recorder, oplog, phases, faults, absent_keys, overload_check
@@ -301,7 +306,9 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         controls,
         client_factory,
         reserved_keys,
+        RecoveryWatcher(context, faults, readiness),
     )
+    restarted_nodes = RestartedNodes(topology, oplog, phases, faults, load_runner)
     workload_values = WorkloadValues(config, world, context, phases, user_code)
     blocks = BlockRunner(
         config,
@@ -355,4 +362,5 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
         aborts,
         missed_deadlines,
+        Reach(config, summary, overlap_check, restarted_nodes),
     )

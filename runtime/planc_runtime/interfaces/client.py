@@ -51,6 +51,13 @@ class Connection(Protocol):
     async def close(self) -> None: ...
 
 
+class ReturnsHome(Protocol):
+    """Moves a client back to its first node. It is used between two operations."""
+
+    def go_home(self) -> bool:
+        """Move if that node has recovered since the last call, and return whether it moved."""
+
+
 class OperationObserver(Protocol):
     """The caller of a fast-path operation, which receives the result by callback instead of in a
     task.

@@ -77,6 +77,8 @@ class ScenarioResult:
     skip: str | None = None
     """"declared" if the plan skips it, or "unavailable" if a program or capability is missing."""
     duration: float = 0.0
+    reach: str = ""
+    """How often the run produced the conditions that some bugs need."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -94,6 +96,7 @@ class ScenarioResult:
             remarks=tuple(summary.remarks),
             skip=summary.skip,
             duration=summary.duration,
+            reach=summary.reach_line,
         )
 
     @property

@@ -72,6 +72,16 @@ class Reason(Record):
         return f"{self.line}: {self.text}" if self.line else self.text
 
 
+class Reached(Record):
+    """How often the run produced a condition that some bugs need."""
+
+    condition: str
+    """"overlap" of conflicting operations, or an answer of a "restarted" node."""
+    node: str = ""
+    count: int
+    text: str
+
+
 class FaultSummary(Record):
     name: str
     """The source text of the fault: "crash leader(store) for 5s"."""
@@ -158,6 +168,7 @@ class ScenarioSummary(Record):
     """The reason for the verdict. It is empty if the scenario passed."""
     reasons: list[Reason] = Field(default_factory=list)
     """Everything besides the expectations that keeps the run from passing."""
+    reach: list[Reached] = Field(default_factory=list)
     skip: Literal["declared", "unavailable"] | None = None
     """Why it was skipped: the plan excludes it, or a program or capability is missing."""
     duration: float = 0.0
@@ -183,6 +194,16 @@ class ScenarioSummary(Record):
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
+
+    @property
+    def reach_line(self) -> str:
+        """The counts of `reach` in one short line."""
+        nodes = [each for each in self.reach if each.node]
+        parts = [each.text for each in self.reach if not each.node or len(nodes) < 3]
+        if len(nodes) >= 3:
+            low, high = min(each.count for each in nodes), max(each.count for each in nodes)
+            parts.append(f"{low:,} to {high:,} answers from each of {len(nodes)} restarted nodes")
+        return "; ".join(parts)
 
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder atomically, and return its path."""

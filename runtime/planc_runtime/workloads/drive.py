@@ -22,8 +22,9 @@ from contextvars import Context
 from typing import Any
 
 from planc_runtime.history.history import History
-from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.client import Connection, ReturnsHome
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.workloads.bursts import Bursts
 from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.precise_timer import PreciseTimer
@@ -47,22 +48,25 @@ async def drive(
     processes: Iterator[int],
     seconds: float | None,
     until: asyncio.Future[float] | None = None,
+    homings: Sequence[ReturnsHome | None] = (),
 ) -> LoadStats:
     """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
     It ends early when `until` completes; that future's result is the end time on `clock`.
-    `connections` and `hosts` have one entry per client, and each client's operations run in the
-    context of its host. `values` and `processes` are counters that all workloads of a scenario
-    share. Operations in flight at the end are awaited until they complete or time out.
+    `connections`, `hosts` and any `homings` have one entry per client, and each client's operations
+    run in the context of its host. `values` and `processes` are counters that all workloads of a
+    scenario share. Operations in flight at the end are awaited until they complete or time out.
     """
     load = LoadStats(spec.name)
     async with _gc_frozen(), asyncio.TaskGroup() as tasks:
         done = asyncio.get_running_loop().create_future()
         arguments = OperationGenerator(spec, rng, values, clock)
         run = LoadContext(spec, history.columns, clock, arguments, processes, load, tasks, done)
+        if spec.bursts is not None:
+            run.bursts = Bursts(spec.bursts, arguments, load.bursts)
         scheduler = ClosedLoop(run) if spec.rate is None else OpenLoop(run)
-        pairs = zip(connections, hosts, strict=True)
-        clients = [Client(run, scheduler, connection, host) for connection, host in pairs]
+        seats = zip(connections, hosts, homings or [None] * len(hosts), strict=True)
+        clients = [Client(run, scheduler, *seat) for seat in seats]
         began = clock()
         scheduler.begin(clients, math.inf if seconds is None else began + seconds)
         if until is not None:
@@ -109,6 +113,10 @@ class ClosedLoop:
         self._end_time = math.inf
         self._most = run.spec.most
         self._busy = 0
+        self._thinking: dict[Client, tuple[asyncio.Handle, float]] = {}
+        """The timer of each client that pauses, and its time."""
+        self._early: dict[Client, float] = {}
+        """Seconds by which a burst has shortened a client's last pause, and lengthens its next."""
         self.until = -math.inf
         """See `Scheduler`."""
 
@@ -125,13 +133,16 @@ class ClosedLoop:
 
     def on_wake(self, client: Client) -> None:
         """See `Scheduler`."""
+        self._thinking.pop(client, None)
         self._send_or_retire(client, self._run.clock())
 
     def idle(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         if self._think > 0:
-            client.wake(self._think)
+            pause = self._think + self._early.pop(client, 0.0)
+            self._thinking[client] = client.wake(pause), now + pause
         elif now < self._end_time and self._load.sent < self._most:
+            self.until = self._end_time
             client.send_next(now, now)
         else:
             self._retire()
@@ -139,6 +150,17 @@ class ClosedLoop:
     def failed(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         client.wake(max(self._think, BACK_OFF))
+
+    def hurry(self, bursts: Bursts, now: float) -> None:
+        """See `Scheduler`. Without pauses, the next client that gets a response joins the burst."""
+        self.until = -math.inf
+        if self._thinking:
+            client, (timer, due) = next(iter(self._thinking.items()))
+            if now < due < self._end_time and bursts.admit(due - now):
+                timer.cancel()
+                del self._thinking[client]
+                self._early[client] = due - now
+                client.wake()
 
     def _send_or_retire(self, client: Client, now: float) -> None:
         if now < self._end_time and self._load.sent < self._most:
@@ -165,6 +187,9 @@ class OpenLoop:
         self._due: deque[float] = deque()
         self._clients = 0
         self._stopped = False
+        self._time_of: Callable[[int], float] = lambda done: math.inf
+        self._early = self._hurried = 0
+        """The operations that were sent early and are not yet due, and the number of all."""
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
@@ -174,14 +199,17 @@ class OpenLoop:
         """Dispatch operations at their due times, and record the scheduling lag."""
         run, timer, most = self._run, PreciseTimer(self._run.clock), self._run.spec.most
 
-        def times() -> Iterator[float]:
-            for done, count in enumerate(itertools.count(run.spec.part, run.spec.parts)):
-                offset = math.inf if done == most else rate.when(count)
-                if self._stopped or offset >= (math.inf if seconds is None else seconds):
-                    return
-                yield began + offset
+        def time_of(done: int) -> float:
+            """Return when an operation is due, or infinity if the load ends before it."""
+            if self._stopped or done >= most:
+                return math.inf
+            offset = rate.when(run.spec.part + done * run.spec.parts)
+            return began + offset if seconds is None or offset < seconds else math.inf
 
         def offer(due: float) -> None:
+            if self._early:
+                self._early -= 1
+                return
             if self._stopped:
                 return
             run.load.offered += 1
@@ -194,8 +222,10 @@ class OpenLoop:
                 else:
                     client.wake()
 
+        self._time_of = time_of
         try:
-            await timer.each(times(), offer)
+            times = map(time_of, itertools.count())
+            await timer.each(itertools.takewhile(math.isfinite, times), offer)
         finally:
             timer.close()
         self.stop()
@@ -222,6 +252,20 @@ class OpenLoop:
 
     failed = idle
     """An open loop does not back off after a failure."""
+
+    def hurry(self, bursts: Bursts, now: float) -> None:
+        """See `Scheduler`."""
+        due = self._time_of(self._run.load.offered)
+        if self._due or not self._idle or not now < due < math.inf or not bursts.admit(due - now):
+            return
+        self._run.load.offered += 1
+        self._early += 1
+        self._hurried += 1
+        self._due.append(now)
+        # Neighbouring clients use different nodes, and a race may need one node or two.
+        place = self._hurried % len(self._idle)
+        self._idle[place].wake()
+        del self._idle[place]
 
     def _finish_if_idle(self) -> None:
         run = self._run

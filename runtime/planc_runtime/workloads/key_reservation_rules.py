@@ -22,7 +22,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
-from planc_runtime.workloads.spec import LoadSpec, Reservation
+from planc_runtime.workloads.spec import IN_TURN, LoadSpec, Reservation
 from planc_vocabulary.operation_semantics import VALUES, Meaning
 
 _ADDS = frozenset({"add", "append"})
@@ -67,6 +67,10 @@ class _Sampler:
         self._since, self._last = 0, self._clock()
         return True
 
+    def skip(self) -> None:
+        """Count a write that cannot be reserved."""
+        self._since += 1
+
     def replaced(self, process: int, successor: int) -> None:
         if self._pending == process:
             self._pending = successor
@@ -110,7 +114,7 @@ class ReservedKeys(Rule):
         """Takes the writes to held keys."""
         self._tried: list[str] = []
         # A plan that fills keys in turn, or a fixed number of times, may read them by name later.
-        fills = spec.limit is not None or spec.keys.distribution in ("sequential", "latest")
+        fills = spec.limit is not None or spec.keys.distribution in IN_TURN
         self._written: set[Hashable] | None = set() if fills else None
         self._deletes = any(_verb(spec, name) == "delete" for name in spec.mix)
         self._ticks = count()
@@ -132,7 +136,16 @@ class ReservedKeys(Rule):
             if name is not None:
                 self._tried = [*self._tried[-_ATTEMPTS:], name]
                 return with_key(op, name)
-        if key in self._held and meaning.verb in _OVERWRITES:
+        return self._unless_held(op)
+
+    def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        self._began[process] = next(self._ticks)
+        if _is_movable(op[0].meaning):
+            self._sampler.skip()
+        return self._unless_held(op)
+
+    def _unless_held(self, op: GeneratedOperation) -> GeneratedOperation:
+        if key_of(op) in self._held and op[0].meaning.verb in _OVERWRITES:
             return with_key(op, self._spare_key)
         return op
 

@@ -9,12 +9,21 @@ import asyncio
 from collections.abc import Callable, Coroutine, Iterator
 from contextvars import Context
 from dataclasses import dataclass, field
+from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.history.columnar_buffer import Columns, Completion
-from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply, RunsFlows
+from planc_runtime.interfaces.client import (
+    Connection,
+    FastSender,
+    HasFastPath,
+    Reply,
+    ReturnsHome,
+    RunsFlows,
+)
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.workloads.bursts import BurstLog, Bursts, Member
 from planc_runtime.workloads.operation_generator import (
     GeneratedOperation,
     OperationGenerator,
@@ -22,6 +31,12 @@ from planc_runtime.workloads.operation_generator import (
 )
 from planc_runtime.workloads.request_journal import FlowJournal
 from planc_runtime.workloads.spec import LoadSpec
+
+_ATTENTION = 0.05
+"""Seconds after which a client leaves the fast path once, to join a burst or to change its node."""
+_IDENTITY = frozenset({"client", "sequence", "token"})
+"""The roles of arguments by which a service recognizes a client."""
+_OK = Reply(Outcome.OK)
 
 
 @dataclass(slots=True)
@@ -38,6 +53,9 @@ class LoadStats:
     lags: list[float] = field(default_factory=list)
     """The load generator's own delay for each due operation, in seconds."""
     outcomes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
+    bursts: BurstLog = field(default_factory=BurstLog)
+    nodes: tuple[str, ...] = ()
+    """The nodes that its clients could choose from."""
 
     @property
     def open_loop(self) -> bool:
@@ -50,6 +68,8 @@ class LoadStats:
         self.sent += part.sent
         self.given_up += part.given_up
         self.lags += part.lags
+        self.bursts.contends |= part.bursts.contends
+        self.bursts.pairs += part.bursts.pairs
         for outcome, count in part.outcomes.items():
             self.outcomes[outcome] += count
 
@@ -68,6 +88,7 @@ class LoadContext:
     """The task group for operations on the slow path."""
     done: asyncio.Future[None]
     """Completes when all clients have finished."""
+    bursts: Bursts | None = None
 
     def fail(self, error: Exception) -> None:
         """Abort the workload with an unexpected exception."""
@@ -90,18 +111,24 @@ class Scheduler(Protocol):
     def failed(self, client: Client, now: float) -> None:
         """Assign the next operation to a client whose operation did not succeed."""
 
+    def hurry(self, bursts: Bursts, now: float) -> None:
+        """Have the next operation sent as soon as possible, to join a burst."""
+
 
 class Client:
     """One logical client, with at most one operation in flight."""
 
     __slots__ = (
+        "_attend_at",
         "_begin",
         "_clock",
         "_connection",
         "_end",
         "_ending",
+        "_homing",
         "_host",
         "_index",
+        "_member",
         "_needs_replies",
         "_next",
         "_ok_completion",
@@ -116,12 +143,20 @@ class Client:
     )  # fmt: skip
 
     def __init__(
-        self, run: LoadContext, scheduler: Scheduler, connection: Connection, host: Context
+        self,
+        run: LoadContext,
+        scheduler: Scheduler,
+        connection: Connection,
+        host: Context,
+        homing: ReturnsHome | None = None,
     ) -> None:
         self._run = run
         self._scheduler = scheduler
         self._connection = connection
         self._host = host
+        self._homing = homing
+        self._member: Member | None = None
+        self._attend_at = inf
         self._process = next(run.processes)
         self._op: GeneratedOperation
         self._index = 0
@@ -155,13 +190,12 @@ class Client:
         self.on_data = self._response_handler()
         """Part of the caller interface that the fast path requires."""
 
-    def wake(self, pause: float = 0.0) -> None:
+    def wake(self, pause: float = 0.0) -> asyncio.Handle:
         """Invoke the scheduler after a pause in seconds, in the context of this client's host."""
         loop = asyncio.get_running_loop()
         if pause > 0:
-            loop.call_later(pause, self._run_scheduler, context=self._host)
-        else:
-            loop.call_soon(self._run_scheduler, context=self._host)
+            return loop.call_later(pause, self._run_scheduler, context=self._host)
+        return loop.call_soon(self._run_scheduler, context=self._host)
 
     def wake_now(self) -> None:
         """Invoke the scheduler immediately, in the context of this client's host."""
@@ -175,11 +209,29 @@ class Client:
 
     def send_next(self, intended: float, now: float) -> None:
         """Send an operation and record it."""
+        bursts = self._run.bursts
+        if self._homing is not None:
+            self._return_home(self._homing, now)
         process = self._process
-        kind, args = self._op = self._next(process)
+        if bursts is None:
+            self._op = self._next(process)
+        else:
+            self._op, self._member = bursts.next(process, now)
+            self._attend_at = -inf if self._member else now + _ATTENTION
+        kind, args = self._op
         self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
         self._send(kind.name, args, now)
+        if bursts is not None and bursts.wants_more:
+            self._scheduler.hurry(bursts, now)
+
+    def _return_home(self, homing: ReturnsHome, now: float) -> None:
+        """Go back to a recovered node as a new session, since a sticky one would have stayed."""
+        self._attend_at = now + _ATTENTION
+        if homing.go_home():
+            shapes = self._run.spec.operations.values()
+            if all(_IDENTITY.isdisjoint(shape.meaning.roles) for shape in shapes):
+                self._renew_process()
 
     def _send(self, name: str, args: tuple[Any, ...], now: float) -> None:
         sender = self._senders.get(name)
@@ -230,7 +282,13 @@ class Client:
                 return False
             connection = sender.connection
             now = clock()
-            if now >= scheduler.until or load.sent >= most or needs_replies or not sender.sticky:
+            if (
+                now >= scheduler.until
+                or now >= self._attend_at
+                or load.sent >= most
+                or needs_replies
+                or not sender.sticky
+            ):
                 connection.idle = True
                 self._complete_ok(value, sender.node)
                 return True
@@ -272,6 +330,8 @@ class Client:
         try:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
+            if self._member is not None:
+                self._member.ended(_OK)
             if self._needs_replies:
                 self._run.arguments.ended(self._op, self._process, Reply(Outcome.OK, value))
             self._scheduler.idle(self, now)
@@ -295,6 +355,8 @@ class Client:
         try:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
+            if self._member is not None:
+                self._member.ended(reply)
             if self._needs_replies:
                 run.arguments.ended(self._op, self._process, reply)
             if outcome is Outcome.UNKNOWN:

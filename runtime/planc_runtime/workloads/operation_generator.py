@@ -25,15 +25,18 @@ from planc_runtime.workloads.operation_rules import (
     GeneratedOperation,
     OperationKind,
     Rule,
+    key_of,
     with_key,
 )
-from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
+from planc_runtime.workloads.spec import IN_TURN, KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_runtime.workloads.value_pool import ValuePool
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import STEPS, canonical_verb
 
 _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""
+_REDRAWS = 100
+"""Attempts to draw a key that a burst does not use yet."""
 
 
 class OperationGenerator:
@@ -57,6 +60,8 @@ class OperationGenerator:
             spec.values.generated[turn % len(spec.values.generated)]
             for turn in itertools.count(spec.part, spec.parts)
         )
+        self._borrowed: dict[str, list[OperationKind]] = {}
+        """The kinds that twins have displaced, by the name of the twin's kind."""
         self._known: dict[str, Any] = {}
         self._sequences: dict[int, Iterator[int]] = {}
         shares = list(itertools.accumulate(spec.mix.values()))
@@ -75,11 +80,62 @@ class OperationGenerator:
 
     def next(self, process: int) -> GeneratedOperation:
         """Return the next operation of a process."""
-        kind = self.kind()
-        op = kind, kind.arguments(process)
+        kind = self._repaid_kind() if self._borrowed else self.kind()
+        return self._adjusted((kind, kind.arguments(process)), process)
+
+    def _adjusted(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         for rule in self._rules:
             op = rule.adjust(op, process)
         return op
+
+    def draw(self, process: int) -> tuple[GeneratedOperation, bool]:
+        """Like `next`, and return whether others may use its key, which no rule has chosen."""
+        kind = self._repaid_kind()
+        op = kind, kind.arguments(process)
+        adjusted = self._adjusted(op, process)
+        return adjusted, key_of(adjusted) == key_of(op)
+
+    def rival(self, leader: GeneratedOperation, process: int, *, twin: bool) -> GeneratedOperation:
+        """Return an operation on the keys of another. A twin is also of the same kind."""
+        kind = self._repaid_kind()
+        if twin and kind is not leader[0]:
+            self._borrowed.setdefault(leader[0].name, []).append(kind)
+            kind = leader[0]
+        keys = _keys_of(leader)
+        if not keys:
+            op = kind, kind.arguments(process)
+        elif kind.meaning.verb == "txn":
+            op = kind, (self._transaction(keys),)
+        else:
+            op = kind, self._arguments_on(keys[0], kind.name, kind.meaning, process)
+        for rule in self._rules:
+            op = rule.adjust_rival(op, process)
+        return op
+
+    def neighbour(self, others: Sequence[GeneratedOperation], process: int) -> GeneratedOperation:
+        """Return an operation on a key that some other operations do not use, if there is one."""
+        kind, taken = self._repaid_kind(), {key_of(each) for each in others} - {None}
+        op = kind, kind.arguments(process)
+        may_redraw = self._spec.keys.distribution not in IN_TURN
+        for _ in range(_REDRAWS if may_redraw else 0):
+            if key_of(op) not in taken:
+                break
+            op = with_key(op, self._keys.draw(for_write=True))
+        return self._adjusted(op, process)
+
+    def _repaid_kind(self) -> OperationKind:
+        """Draw a kind. One that a twin has borrowed yields its turn, which keeps the mix."""
+        kind = self.kind()
+        if (displaced := self._borrowed.get(kind.name)) is None:
+            return kind
+        if len(displaced) == 1:
+            del self._borrowed[kind.name]
+        return displaced.pop()
+
+    @property
+    def is_filling_keys(self) -> bool:
+        """Whether the load takes its keys in turn, and has not yet used each of them."""
+        return self._spec.keys.distribution in IN_TURN and not self._keys.has_wrapped
 
     def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
         if spec.grants is not None:
@@ -128,15 +184,13 @@ class OperationGenerator:
         refers = self._value_pool.refers(name)
         if roles == ("key", "value") and not refers and self._spec.values == ValueShape():
             return lambda process: (draw(), str(next(values)))
+        return lambda process: self._arguments_on(draw(), name, meaning, process)
 
-        def arguments(process: int) -> tuple[Any, ...]:
-            key = draw()
-            args = [self._argument(role, key, process) for role in roles]
-            if refers:
-                self._value_pool.draw(name, meaning, args)
-            return tuple(args)
-
-        return arguments
+    def _arguments_on(self, key: str, name: str, meaning: Meaning, process: int) -> tuple[Any, ...]:
+        args = [self._argument(role, key, process) for role in meaning.roles]
+        if self._value_pool.refers(name):
+            self._value_pool.draw(name, meaning, args)
+        return tuple(args)
 
     def record_success(self, op: GeneratedOperation, value: Any) -> None:
         """Record a successful operation for later ones to refer to.
@@ -179,16 +233,24 @@ class OperationGenerator:
     def _value(self) -> str:
         return padded_value(next(self._values), self._spec.values, self._rng)
 
-    def _transaction(self) -> list[list[Any]]:
+    def _transaction(self, keys: Sequence[str] = ()) -> list[list[Any]]:
         """Generate micro-operations on lists or registers, in Elle's form: [f, key, value]."""
         steps: list[list[Any]] = []
         shape = self._spec.steps
         for _ in range(self._rng.randint(shape.low, shape.high)):
-            key = self._keys.draw(for_write=True)
+            key = self._rng.choice(keys) if keys else self._keys.draw(for_write=True)
             at = bisect_right(self._step_shares, self._rng.random())
             f = self._steps[min(at, len(self._steps) - 1)]
             steps.append([f, key, None if f == "r" else next(self._values)])
         return steps
+
+
+def _keys_of(op: GeneratedOperation) -> list[str]:
+    kind, args = op
+    if kind.meaning.verb == "txn":
+        return [key for _, key, _ in args[0]]
+    pairs = zip(kind.meaning.roles, args, strict=True)
+    return [arg for role, arg in pairs if role in ("key", "part")]
 
 
 def _chooser(
@@ -230,6 +292,8 @@ class KeyGenerator:
         self._space = space
         self._rng = rng
         self._turn = turns or itertools.count()
+        self.has_wrapped = False
+        """True once keys that are taken in turn have begun to repeat."""
         self._recent: list[int] = []
         self._prefix = prefix
         cached_indexes = range(min(space.count, _MAX_CACHED_KEYS))
@@ -278,11 +342,16 @@ class KeyGenerator:
     def _index(self, for_write: bool) -> int:
         match self._space.distribution:
             case "sequential":
-                return next(self._turn) % self._space.count
+                return self._next_turn()
             case "zipf":
                 return self._ranked()
             case _:
                 return self._latest(for_write)
+
+    def _next_turn(self) -> int:
+        laps, index = divmod(next(self._turn), self._space.count)
+        self.has_wrapped = laps > 0
+        return index
 
     def _ranked(self) -> int:
         point = self._rng.random() * self._ranks[-1]
@@ -291,7 +360,7 @@ class KeyGenerator:
     def _latest(self, for_write: bool) -> int:
         """Choose a key index: writes go round robin, and reads prefer recently written keys."""
         if for_write or not self._recent:
-            index = next(self._turn) % self._space.count
+            index = self._next_turn()
             self._recent = [i for i in self._recent if i != index] + [index]
             return index
         return self._recent[-1 - (self._ranked() % len(self._recent))]

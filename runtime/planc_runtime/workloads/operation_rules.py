@@ -37,6 +37,10 @@ class Rule:
         """Return the operation to send instead of the generated one."""
         return op
 
+    def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        """Like `adjust`, for an operation that should keep the key of its burst."""
+        return self.adjust(op, process)
+
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to an operation that `adjust` returned."""
 

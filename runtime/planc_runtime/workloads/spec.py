@@ -12,6 +12,9 @@ from typing import Any
 
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
+IN_TURN = ("sequential", "latest")
+"""The distributions that write their keys in turn. A plan may read such keys by name later."""
+
 
 @dataclass(frozen=True, slots=True)
 class Ramp:
@@ -117,6 +120,17 @@ class Reservation:
     """The load enters its reserved keys here if the store accepts only the declared ones."""
 
 
+@dataclass(frozen=True, slots=True)
+class BurstShape:
+    """The operations that a load sends together. See `workloads.bursts`."""
+
+    size: int
+    same_key: bool
+    """False if they must use different keys."""
+    measured: bool
+    """True if the scenario has measures. Bursts are then rare pairs, which can be corrected."""
+
+
 Grants = dict[Hashable, deque[Any]]
 """The latest fencing tokens of each lock, oldest first."""
 
@@ -153,6 +167,7 @@ class LoadSpec:
     """The end of each client's name. A server may remember the clients of an earlier run."""
     subscribed: bool = False
     """True if the workload has subscribers, whose checkers need the role of every argument."""
+    bursts: BurstShape | None = None
 
     @property
     def most(self) -> float:

@@ -6,11 +6,13 @@ import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 from contextvars import Context
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.homing import Homing
 from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.engine.loads.recoveries import Recoveries
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -39,6 +41,9 @@ class LoadWorker:
     endpoints: Sequence[Endpoint]
     values: UniqueCounter
     processes: UniqueCounter
+    recoveries: Recoveries | None = None
+    """None if the clients never return to a node."""
+    _homings: list[Homing] = field(default_factory=list, init=False)
 
     @property
     def hosts(self) -> list[Context]:
@@ -62,7 +67,18 @@ class LoadWorker:
             self.context.rng("client", self.spec.name, member.position),
             self.context.now,
         )
-        return connect(member.client, self.endpoints, clock=clock, rng=rng, start=member.position)
+        homing = None
+        if self.recoveries is not None:
+            homing = Homing(self.recoveries.counts)
+            self._homings.append(homing)
+        return connect(
+            member.client,
+            self.endpoints,
+            clock=clock,
+            rng=rng,
+            start=member.position,
+            homing=homing,
+        )
 
     @contextmanager
     def reporting(self) -> Iterator[None]:
@@ -93,4 +109,5 @@ class LoadWorker:
             processes=self.processes,
             seconds=seconds,
             until=until,
+            homings=self._homings,
         )

@@ -1,7 +1,7 @@
 """Pool of forked processes that generate the load of one workload in parallel.
 
 Each process reports that it is ready, waits for the start signal, and returns its operations at the
-end. In between it receives only the current roles and the time to stop.
+end. In between it receives only roles, recoveries and the time to stop.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.engine.loads.load_worker import LoadWorker
+from planc_runtime.engine.loads.recoveries import Recoveries
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -100,11 +101,18 @@ async def _coordinate(
                 broadcast("roles", leaders, replicas)
             await context.observed()
 
+    async def publish_recoveries(recoveries: Recoveries) -> None:
+        while True:
+            await recoveries.changed.wait()
+            broadcast("recoveries", recoveries.counts)
+
     if until is not None:
         until.add_done_callback(
             lambda done: None if done.cancelled() else broadcast("until", done.result())
         )
-    publisher = asyncio.create_task(publish_roles())
+    publishers = [asyncio.create_task(publish_roles())]
+    if worker.recoveries is not None:
+        publishers.append(asyncio.create_task(publish_recoveries(worker.recoveries)))
     receivers = [
         asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
     ]
@@ -114,10 +122,11 @@ async def _coordinate(
             assert part is not None
             total.add(part)
     finally:
-        publisher.cancel()
+        for publisher in publishers:
+            publisher.cancel()
         # The operations completed before an abort are still evidence.
         broadcast("abort")
-        await asyncio.wait([publisher, *receivers], timeout=_ABORT_TIMEOUT)
+        await asyncio.wait([*publishers, *receivers], timeout=_ABORT_TIMEOUT)
     return total
 
 
@@ -165,11 +174,12 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
     start_signal, until = asyncio.Event(), asyncio.get_running_loop().create_future()
 
     async def drive() -> None:
-        async with replace(worker, endpoints=known).connected() as connections:
+        own = replace(worker, endpoints=known)
+        async with own.connected() as connections:
             channel.say(None)
             await start_signal.wait()
             overload.begin()
-            result.load = await worker.drive(connections, history, seconds, until)
+            result.load = await own.drive(connections, history, seconds, until)
 
     async def listen() -> None:
         while True:
@@ -179,6 +189,8 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
                         nodes.clear()
                         nodes.update(new)
                     start_signal.set()
+                case "recoveries", counts if worker.recoveries is not None:
+                    worker.recoveries.counts |= counts
                 case "until", moment:
                     until.set_result(moment)
                 case _:

@@ -12,11 +12,13 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_properties import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.loads.burst_policy import burst_shape, seeks_conditions
 from planc_runtime.engine.loads.delivery_limit import delivery_limit
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
+from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
@@ -27,9 +29,11 @@ from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.errors import StepFailed
+from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.history import History
 from planc_runtime.interfaces.backend import CanExec
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.scenario_requirements import names_in
@@ -37,7 +41,12 @@ from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
+from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
+
+_ASKED = 3
+_ASK_TIMEOUT, _ASK_PAUSE = 15.0, 0.25
+_NOT_WORKING = UNANSWERED | {ReplyClass.ERROR, ReplyClass.SHED, ReplyClass.LOGIN_FAILED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +64,7 @@ class LoadRunner:
     controls: Controller
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
+    recovery_watcher: RecoveryWatcher
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
@@ -70,6 +80,7 @@ class LoadRunner:
             self.controls,
             self.client_factory,
             delivery_limit(self.config.declaration.body),
+            self.recovery_watcher if seeks_conditions(self.config) else None,
         ).subscribed(workloads)
 
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
@@ -102,38 +113,37 @@ class LoadRunner:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
         """
-        spec, client = load_spec(workload, self.context, rate), workload.client
+        spec = self._spec(workload, rate)
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
-        if suffix := self.topology.key_suffix:
-            keys = replace(spec.keys, name=self.reserved_keys.key_prefix(workload))
-            spec = replace(spec, keys=keys, client_suffix=suffix)
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
+        spec = replace(spec, bursts=burst_shape(self.config, workload, spec, seconds))
         nodes = await self.target_nodes(workload)
+        nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
-        clients = [
-            self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
-        ]
-        clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        where = self.client_factory.endpoints(client, served_by(client, nodes) or nodes)
-        members = []
-        for position in range(spec.clients):
-            name = f"client-{workload.name}-{position + 1}"
-            self.topology.hosts[name] = None
-            members.append(
-                LoadClient(position, clients[position % parts], self.topology.world.host(name))
-            )
-        worker = LoadWorker(
-            self.context,
-            self.recorder,
-            self.phases,
-            spec,
-            members,
-            where,
-            self.oplog.values,
-            self.oplog.processes,
-        )
+        worker = self._worker(workload, spec, nodes, parts)
         await self.faults.extend_to_new_hosts()
+        names = tuple(each.node for each in worker.endpoints)
+        homes = [each for each in nodes if each.name in names[: spec.clients]]
+        is_sticky = workload.client.route == "sticky" and len(names) > 1
+        async with (
+            # A single client shows only that the leader serves it, and not that a follower does.
+            self.recovery_watcher.watching(homes, seconds, leaders_only=spec.clients == 1)
+            if is_sticky and seeks_conditions(self.config)
+            else nullcontext()
+        ) as recoveries:
+            worker = replace(worker, recoveries=recoveries)
+            load = await self._drive(workload.client, worker, parts, seconds, until)
+        return replace(load, nodes=names)
+
+    async def _drive(
+        self,
+        client: Client,
+        worker: LoadWorker,
+        parts: int,
+        seconds: float | None,
+        until: asyncio.Future[float] | None,
+    ) -> LoadStats:
         # A control keeps its state in this process, so its load is not forked.
         if (
             parts > 1
@@ -149,8 +159,68 @@ class LoadRunner:
         async with worker.connected() as connections:
             with worker.reporting():
                 load = await worker.drive(connections, self.oplog.history, seconds, until)
-        self.reserved_keys.exclude_rejected(spec)
+        self.reserved_keys.exclude_rejected(worker.spec)
         return load
+
+    async def ask(self, workload: Workload, node: ClusterNode) -> str:
+        """Send some operations of a load to one node. Return what is wrong if it serves none.
+
+        They are not part of the history, so this must wait until every expectation is evaluated.
+        """
+        try:
+            await self.recovery_watcher.readiness.wait_ready(node)
+        except CannotRun as error:
+            return error.message
+        # A follower may refuse every request.
+        if "leader" in node.service.roles and node.role != "leader":
+            return ""
+        spec = replace(self._spec(workload), clients=1, rate=None, think=0.0, limit=_ASKED)
+        reads = [name for name in spec.mix if spec.operations[name].meaning.verb in READING_VERBS]
+        spec = replace(spec, mix=dict.fromkeys(reads, 1 / len(reads))) if reads else spec
+        deadline = self.context.now() + _ASK_TIMEOUT
+        while True:
+            worker, history = self._worker(workload, spec, [node], 1), History()
+            async with worker.connected() as connections:
+                await worker.drive(connections, history, None, None)
+            if any(o.reply_class not in _NOT_WORKING for o in history):
+                return ""
+            if self.context.now() > deadline:
+                return f"`{history[-1].f}` ended with {history[-1].error}"
+            await asyncio.sleep(_ASK_PAUSE)
+
+    def _spec(self, workload: Workload, rate: Any = None) -> LoadSpec:
+        spec = load_spec(workload, self.context, rate)
+        if suffix := self.topology.key_suffix:
+            keys = replace(spec.keys, name=self.reserved_keys.key_prefix(workload))
+            return replace(spec, keys=keys, client_suffix=suffix)
+        return spec
+
+    def _worker(
+        self, workload: Workload, spec: LoadSpec, nodes: Sequence[ClusterNode], parts: int
+    ) -> LoadWorker:
+        client = workload.client
+        clients = [
+            self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
+        ]
+        clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
+        where = self.client_factory.endpoints(client, nodes)
+        members = []
+        for position in range(spec.clients):
+            name = f"client-{workload.name}-{position + 1}"
+            self.topology.hosts[name] = None
+            members.append(
+                LoadClient(position, clients[position % parts], self.topology.world.host(name))
+            )
+        return LoadWorker(
+            self.context,
+            self.recorder,
+            self.phases,
+            spec,
+            members,
+            where,
+            self.oplog.values,
+            self.oplog.processes,
+        )
 
     def _processes(self, workload: Workload, clients: int) -> int:
         """Return the number of load processes. A simulation uses one, to stay deterministic."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from contextvars import Context
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import pairwise
 from math import inf
 from typing import Any
@@ -19,6 +19,7 @@ from planc_runtime.clients.transport import Transport
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.loads.load_spec_builder import load_spec
+from planc_runtime.engine.loads.recoveries import Recoveries, RecoveryWatcher
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -113,6 +114,8 @@ class _Member:
     progressed: float = -inf
     doubt: str | None = None
     """The reason why its missing messages may still arrive."""
+    moves: list[float] = field(default_factory=list)
+    """The times at which planc made it leave a stream, to return to its first node."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,6 +128,8 @@ class SubscriptionRunner:
     client_factory: ClientFactory
     delivery_limit: float
     """Seconds that the plan allows a delivery to take. No message is lost before they are over."""
+    recovery_watcher: RecoveryWatcher | None = None
+    """None if subscribers do not return to recovered nodes."""
 
     @asynccontextmanager
     async def subscribed(self, workloads: Sequence[Workload]) -> AsyncIterator[None]:
@@ -146,7 +151,8 @@ class SubscriptionRunner:
                 for member in members:
                     await member.subscriber.attempted.wait()
                 await asyncio.sleep(REGISTRATION)
-                yield
+                async with self._returning(members):
+                    yield
                 await self._drain(members)
                 found = self._subscriptions()
                 for member, task in zip(members, tasks, strict=True):
@@ -157,6 +163,28 @@ class SubscriptionRunner:
         finally:
             for member in members:
                 await member.transport.close()
+
+    @asynccontextmanager
+    async def _returning(self, members: Sequence[_Member]) -> AsyncIterator[None]:
+        """Move subscribers back to their first nodes when those have recovered."""
+        homes = {each.subscriber.home for each in members if each.subscriber.can_move}
+        nodes = [node for node in self.topology.nodes() if node.name in homes]
+        async with AsyncExitStack() as stack:
+            if self.recovery_watcher is not None and nodes:
+                watching = self.recovery_watcher.watching(nodes, None)
+                recoveries = await stack.enter_async_context(watching)
+                stack.callback(asyncio.create_task(self._move(members, recoveries)).cancel)
+            yield
+
+    async def _move(self, members: Sequence[_Member], recoveries: Recoveries) -> None:
+        while True:
+            known = recoveries.counts.copy()
+            await recoveries.changed.wait()
+            recovered = recoveries.counts - known
+            for member in members:
+                subscriber = member.subscriber
+                if subscriber.can_move and subscriber.home in recovered and subscriber.move_home():
+                    member.moves.append(self.context.now())
 
     def _members(self, workload: Workload, group: Subscribers, position: int) -> Iterator[_Member]:
         client, scope = group.client, self.context.scope()
@@ -214,7 +242,7 @@ class SubscriptionRunner:
             member.journal.record(END, None, None, member.doubt)
 
     def _was_interrupted(self, member: _Member, subscription: Subscription) -> bool:
-        """Return whether a subscriber skipped messages for which no fault or lifetime accounts."""
+        """Return whether a subscriber skipped messages for which no fault or move accounts."""
         if subscription.since == inf or not (skipped := subscription.skipped()):
             return False
         periods = fault_periods(self.faults)
@@ -228,6 +256,7 @@ class SubscriptionRunner:
             is_excused = (
                 overlaps_any(before.invoked, after.invoked, periods)
                 or (was_open and after.invoked - before.invoked >= (member.lifetime or inf))
+                or any(before.invoked <= moved <= after.invoked for moved in member.moves)
                 or (is_excused and not was_open)
             )
             if not is_excused and first < after.invoked + REGISTRATION:

@@ -142,6 +142,17 @@ class Readiness:
         node.failed_probe = ""
         return node.running
 
+    async def passes_probe(self, node: ClusterNode) -> bool:
+        """Return whether a running node passes its probe now, without recording the result."""
+        if (ready := self._probe_of(node)) is None:
+            return not _has_stopped_listening(node)
+        try:
+            async with asyncio.timeout(number(ready.within, self.context.scope())):
+                await self.probe(node, ready)
+        except (NotReady, TimeoutError, CannotRun):
+            return False
+        return True
+
     def _line(self, node: ClusterNode) -> str:
         """Return the location of the node's service in the plan."""
         return str(self.config.line(node.service.location))

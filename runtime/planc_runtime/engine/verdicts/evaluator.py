@@ -27,6 +27,7 @@ from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
+from planc_runtime.engine.verdicts.reach import OverlapCheck
 from planc_runtime.engine.verdicts.window_evidence_checks import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -62,14 +63,19 @@ class ExpectationEvaluator:
     measure_checks: MeasureChecks
     baselines: Baselines
     cross_service_checks: CrossServiceChecks
+    overlap_check: OverlapCheck
 
     async def evaluate_expectation(self, expectation: Any, window: Window | None) -> Verdict:
         """Return the verdict on an expectation, optionally restricted to a window of the run."""
         match expectation:
             case HistoryIs():
-                return await self.history_checks.history_is(expectation, window)
+                verdict = await self.history_checks.history_is(expectation, window)
+                if not expectation.holds:
+                    return verdict
+                return self.overlap_check.exposed(verdict, expectation.workload)
             case AcknowledgedWrites():
-                return await self.history_checks.acknowledged_writes(expectation)
+                verdict = await self.history_checks.acknowledged_writes(expectation)
+                return verdict if expectation.lost else self.overlap_check.exposed(verdict, None)
             case Appears() | Agrees():
                 return await self.cross_service_checks.check(expectation)
             case IllegalRefused():

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import traceback
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -266,7 +266,7 @@ class ScenarioOutcome:
     inconclusive: InconclusiveReasons
     second_logins: SecondLogins
 
-    def conclude(self) -> None:
+    def conclude(self, unreached: Sequence[Reason] = ()) -> None:
         """Determine the verdict. Failed outranks inconclusive, which outranks passed."""
         summary = self.recorder.summary
         interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
@@ -292,7 +292,8 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        reasons = list({str(each): each for each in self.inconclusive.reasons()}.values())
+        found = (*self.inconclusive.reasons(), *unreached)
+        reasons = list({str(each): each for each in found}.values())
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED

@@ -1,0 +1,82 @@
+"""Watcher that announces when a node is ready for its clients again after a restart or a fault."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from math import inf
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.probes.readiness import Readiness
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.notifier import Notifier
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+
+_POLL = 0.1
+_LONGEST_POLL = 0.5
+"""Seconds between two probes of a node that starts slowly. A probe may run a command."""
+_WARM_UP = 0.5
+"""Seconds that a ready node gets to find its peers. The default probe only sees an open port."""
+
+
+@dataclass(slots=True)
+class Recoveries:
+    counts: Counter[str] = field(default_factory=Counter)
+    """How often each node has become ready again."""
+    changed: Notifier = field(default_factory=Notifier)
+
+
+@dataclass(frozen=True, slots=True)
+class RecoveryWatcher:
+    context: EvalContext
+    faults: ActiveFaults
+    readiness: Readiness
+
+    @asynccontextmanager
+    async def watching(
+        self, nodes: Sequence[ClusterNode], seconds: float | None, *, leaders_only: bool = False
+    ) -> AsyncIterator[Recoveries]:
+        """Count the recoveries of some nodes during a load of this length."""
+        recoveries, end = Recoveries(), self.context.now() + (inf if seconds is None else seconds)
+        tasks = [
+            asyncio.create_task(self._watch(node, recoveries, end, leaders_only)) for node in nodes
+        ]
+        try:
+            yield recoveries
+        finally:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _watch(
+        self, node: ClusterNode, recoveries: Recoveries, end: float, leaders_only: bool
+    ) -> None:
+        announced, pause = 0, _POLL
+        while True:
+            await asyncio.sleep(pause)
+            disruptions = self._disruptions(node)
+            if (
+                disruptions == announced
+                or not self._is_undisturbed(node)
+                or (leaders_only and "leader" in node.service.roles and node.role != "leader")
+            ):
+                pause = _POLL
+            elif not await self.readiness.passes_probe(node):
+                pause = min(1.5 * pause, _LONGEST_POLL)
+            else:
+                await asyncio.sleep(max(0.0, min(_WARM_UP, (end - self.context.now()) / 2)))
+                if self._disruptions(node) == disruptions and self._is_undisturbed(node):
+                    announced = disruptions
+                    recoveries.counts[node.name] += 1
+                    recoveries.changed.notify_all()
+
+    def _disruptions(self, node: ClusterNode) -> int:
+        """Count the events that may have driven clients away. The first start is not one."""
+        return max(0, node.starts - 1) + sum(node in each.nodes for each in self.faults.all)
+
+    def _is_undisturbed(self, node: ClusterNode) -> bool:
+        active = (each for each in self.faults.all if each.record.end is None)
+        return node.running and not any(node in each.nodes for each in active)

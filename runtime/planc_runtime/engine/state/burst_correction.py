@@ -1,0 +1,55 @@
+"""Correction of a history for measures, which describe the declared load and not its bursts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from planc_runtime.engine.state.fault_periods import Period, overlaps_any
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.workloads.bursts import Member
+
+
+def without_contention(
+    history: History, pairs: Sequence[tuple[Member, Member]], faults: Sequence[Period]
+) -> History:
+    """Return a history in which no operation of a pair has waited for, or lost to, the other."""
+    members = {(each.process, each.invoked): each for pair in pairs for each in pair}
+    found: dict[tuple[int, float], Operation] = {}
+    ordinary_errors = set()
+    for o in history:
+        if (o.process, o.invoked) in members and kind_of(o) != REQUEST:
+            found[o.process, o.invoked] = o
+        elif not (o.succeeded or kind_of(o) == REQUEST) and not overlaps_any(
+            o.invoked, o.completed or o.invoked, faults
+        ):
+            ordinary_errors.add((o.workload, o.error))
+    corrected: dict[int, Operation] = {}
+    for pair in pairs:
+        both = [found[key] for each in pair if (key := (each.process, each.invoked)) in found]
+        if len(both) < 2:
+            continue
+        winner, loser = sorted(both, key=lambda o: (not o.succeeded, o.completed or 0.0))
+        if winner.succeeded and loser.succeeded:
+            corrected[id(loser)] = _without_wait(loser, winner)
+        # A refusal that single requests get as well is not caused by the burst.
+        elif (
+            winner.succeeded
+            and members[loser.process, loser.invoked].refused
+            and (loser.workload, loser.error) not in ordinary_errors
+        ):
+            corrected[id(loser)] = replace(
+                loser, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ACCEPTED
+            )
+    return History([corrected.get(id(o), o) for o in history])
+
+
+def _without_wait(later: Operation, earlier: Operation) -> Operation:
+    """Deduct the time for which a serial service was busy with the other operation."""
+    own, other = later.latency or 0.0, earlier.latency or 0.0
+    busy = (earlier.completed or 0.0) - later.invoked
+    return replace(later, intended=later.intended + max(0.0, min(own - other, busy)))

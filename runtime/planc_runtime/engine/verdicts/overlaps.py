@@ -1,0 +1,56 @@
+"""Count of the conflicting operations that overlapped in time, without which no race can show."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Sequence
+
+from planc_runtime.checkers.realtime_order import BEGINNING, Moment, invocation
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.interfaces.reply_class import UNANSWERED
+from planc_runtime.plan.entities import Workload
+from planc_vocabulary.operation_semantics import Meaning
+from planc_vocabulary.operation_verbs import READING_VERBS
+
+ENOUGH = 10_000
+"""The count at which the search stops, so that a long history costs no more than a short one."""
+_ANY, _ALL = object(), object()
+"""Stand for an operation on some key, and for one without a key, which may touch all of them."""
+
+
+def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) -> int:
+    """Count the answered operations that began while a conflicting one was in flight."""
+    loads = {each.name: each for each in workloads}
+    used: dict[Hashable, Moment] = {}
+    changed: dict[Hashable, Moment] = {}
+    count = 0
+    for o in history:
+        load = loads.get(o.workload)
+        if load is None or o.completed is None or o.reply_class in UNANSWERED:
+            continue
+        if kind_of(o) == REQUEST or (declared := load.client.operations.get(o.f)) is None:
+            continue
+        began, ended = invocation(o), (o.completed, o.ended)
+        accesses = _accesses(o, declared.meaning)
+        count += any(
+            (used if writes else changed).get((load.key_name, other), BEGINNING) > began
+            for key, writes in accesses
+            for other in ((_ANY,) if key is _ALL else (key, _ALL))
+        )
+        if count >= ENOUGH:
+            break
+        for key, writes in accesses:
+            for latest in (used, changed) if writes else (used,):
+                for place in ((load.key_name, key), (load.key_name, _ANY)):
+                    latest[place] = max(ended, latest.get(place, BEGINNING))
+    return count
+
+
+def _accesses(operation: Operation, meaning: Meaning) -> list[tuple[Hashable, bool]]:
+    """Return the keys of a generated operation, each with whether it may be changed."""
+    if meaning.verb == "txn":
+        return [(key, step != "r") for step, key, _ in operation.args[0]]
+    writes = meaning.verb not in READING_VERBS
+    pairs = zip(meaning.roles, operation.args, strict=False)
+    keys = [arg for role, arg in pairs if role in ("key", "part", "target")]
+    return [(key, writes) for key in keys or [_ALL]]

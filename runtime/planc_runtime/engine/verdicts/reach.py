@@ -1,0 +1,86 @@
+"""Reach: the conditions that a run must have produced before its pass means anything."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.checkers.verdicts import vacuous
+from planc_runtime.engine.loads.burst_policy import seeks_conditions
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
+from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.plan.entities import Workload
+from planc_runtime.results.detection_power import KEY
+from planc_runtime.results.summary import Reached, Reason, ScenarioSummary
+
+OVERLAPS = "overlaps"
+"""The entry of a verdict's data with the number of conflicting operations that overlapped."""
+
+
+@dataclass(frozen=True, slots=True)
+class OverlapCheck:
+    """Requires that a property has been exposed to conflicting operations."""
+
+    oplog: OperationLog
+    phases: RunPhases
+
+    def exposed(self, verdict: Verdict, workload: Workload | None) -> Verdict:
+        """Return the verdict on a property of one workload's keys, or of all keys."""
+        workloads = [
+            each
+            for each in self.phases.workloads
+            if workload is None or each.key_name == workload.key_name
+        ]
+        if verdict.result is not Result.PASSED or not workloads:
+            return verdict
+        count = count_overlaps(self.oplog.history, workloads)
+        names = {each.name for each in workloads}
+        loads = (load for block in self.phases.blocks for load in block.loads)
+        contending = [load.name for load in loads if load.bursts.contends and load.name in names]
+        if contending and not count:
+            reason = (
+                f"no two conflicting operations of {contending[0]} overlapped, so no race could "
+                "show: send more operations, with at least two `clients` in each of its `processes`"
+            )
+            return vacuous(verdict.wanted, reason, **{OVERLAPS: 0})
+        measured = verdict.measured
+        if not count and KEY in verdict.data:
+            measured += ", but no race, because no conflicting operations overlapped"
+        return replace(verdict, measured=measured, data={**verdict.data, OVERLAPS: count})
+
+    def counts(self, *, is_checked: bool) -> Iterator[Reached]:
+        """Yield the overlaps of the whole run if a property or the load's bursts concern them."""
+        loads = (load for block in self.phases.blocks for load in block.loads)
+        if is_checked or any(load.bursts.contends for load in loads):
+            count = count_overlaps(self.oplog.history, self.phases.workloads)
+            text = f"{'at least ' * (count >= ENOUGH)}{plural(count, 'overlap')} on one key"
+            yield Reached(condition="overlap", count=count, text=text)
+
+
+@dataclass(frozen=True, slots=True)
+class Reach:
+    """Records the counts of a run in its summary."""
+
+    config: ScenarioConfig
+    summary: ScenarioSummary
+    overlaps: OverlapCheck
+    restarted_nodes: RestartedNodes
+
+    async def examine(self, body_end: float) -> list[Reason]:
+        """Examine a run after its last expectation, and return why it cannot pass."""
+        expectations = self.summary.expectations
+        # The load of an earlier simulator does not return to nodes, and its plans must still pass.
+        is_required = seeks_conditions(self.config)
+        has_failed = any(each.result is Result.FAILED for each in expectations)
+        await self.restarted_nodes.examine(body_end, may_ask=is_required and not has_failed)
+        is_checked = any(OVERLAPS in each.data for each in expectations)
+        self.summary.reach = [
+            *self.overlaps.counts(is_checked=is_checked),
+            *self.restarted_nodes.counts(),
+        ]
+        return list(self.restarted_nodes.reasons()) if is_required else []
