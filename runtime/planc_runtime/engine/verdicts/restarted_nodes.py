@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from math import inf
@@ -23,7 +24,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 @dataclass(slots=True)
 class _Incarnation:
-    """The time from a node's restart until its next one."""
+    """The time from a node's restart until its next one, or for which it ran one version."""
 
     node: ClusterNode
     fault: ActiveFault
@@ -54,6 +55,8 @@ class RestartedNodes:
     faults: ActiveFaults
     loads: LoadRunner
     _incarnations: list[_Incarnation] = field(default_factory=list)
+    _answers: Counter[str | None] = field(default_factory=Counter)
+    """The answers of each node since its first restart."""
 
     async def examine(self, body_end: float, *, may_ask: bool) -> None:
         """Count the answers of restarted nodes, and ask those that the load has not reached.
@@ -61,11 +64,14 @@ class RestartedNodes:
         A node may start so slowly that the load ends first, which must not fail a healthy system.
         """
         self._incarnations = self._in_path(list(self._restarts(body_end)))
+        problems: dict[ClusterNode, str] = {}
         for each in self._incarnations:
             is_up = each.until == inf and each.node.running
             if may_ask and is_up and not each.answers and each.workload is not None:
-                each.problem = await self.loads.ask(each.workload, each.node)
-                each.late = not each.problem
+                if each.node not in problems:
+                    problems[each.node] = await self.loads.ask(each.workload, each.node)
+                    each.problem = problems[each.node]
+                each.late = not problems[each.node]
 
     def _restarts(self, body_end: float) -> Iterator[_Incarnation]:
         restarts = [
@@ -80,7 +86,12 @@ class RestartedNodes:
             if end is None or any(start < each <= end for each in ends):
                 continue
             for target in fault.nodes:
-                later = (f.record.start for f in restarts[position + 1 :] if target in f.nodes)
+                later = (
+                    each.record.start
+                    for each in restarts[position + 1 :]
+                    if target in each.nodes
+                    and (each.kind in VERSION_CHANGES or fault.kind not in VERSION_CHANGES)
+                )
                 node = self.topology.node_on(target.machine)
                 yield _Incarnation(node, fault, self._load_of(node), end, min(later, default=inf))
 
@@ -102,6 +113,7 @@ class RestartedNodes:
             by_node.setdefault(each.node.name, []).append(each)
         for o in self.oplog.history if restarts and self.phases.workloads else ():
             if o.node in by_node and o.completed is not None and o.reply_class not in UNANSWERED:
+                self._answers[o.node] += any(each.since <= o.invoked for each in by_node[o.node])
                 for each in by_node[o.node]:
                     each.answers += each.since <= o.invoked < each.until
                     if o.invoked < each.fault.record.start and o.workload:
@@ -138,7 +150,7 @@ class RestartedNodes:
         """Yield the number of answers of each node after its restarts."""
         for node in dict.fromkeys(each.node for each in self._incarnations):
             own = [each for each in self._incarnations if each.node is node]
-            answers, event = sum(each.answers for each in own), own[-1].event
+            answers, event = self._answers[node.name], own[-1].event
             text = f"{plural(answers, 'answer')} from {node.name} after {event}"
             if not answers and own[-1].late:
                 text = f"{node.name} was asked only after the scenario"
