@@ -37,7 +37,7 @@ def campaign(project: Path, text: str, only: Collection[str] = ()) -> Results:
 
         def run_test(test, control, reports):
             applied = None if control == SURVEY else control
-            options = Options(seed=0, reports=reports, control=applied, survey=True)
+            options = Options(reports=reports, control=applied, survey=True)
             name = tests[test]
             return run_scenario(module[name].planc_scenario, {}, options, Test(name))[1]
 

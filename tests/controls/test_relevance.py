@@ -94,7 +94,7 @@ def test_a_load_that_ends_too_early_cannot_show_that_a_service_stays_down(result
       expect recovery after each fault < 5s
       expect recovery after each fault < 1s"""
 
-    assert outcomes(results(body)) == {
+    assert outcomes(results(body, "no-recovery")) == {
         ("recovery after each fault < 5s", "no-recovery"): "inconclusive",
         ("recovery after each fault < 1s", "no-recovery"): "detected",
     }

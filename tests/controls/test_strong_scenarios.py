@@ -48,4 +48,7 @@ def test_the_cases_cover_every_control():
     covered = {control for *_, controls in CASES for control in controls.split()}
 
     # A reference service refuses nothing under load; test_relevance.py has this control.
-    assert CONTROLS.keys() - covered == {"false-successes"}
+    elsewhere = {"false-successes"}
+    # These are in test_conditions.py and test_flows_and_invariants.py.
+    elsewhere |= {"duplicated-retries", "wrong-values", "wrong-status", "brief-crash"}
+    assert CONTROLS.keys() - covered == elsewhere

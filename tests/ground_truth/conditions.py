@@ -23,7 +23,7 @@ DEFECTS = {
     "register": {"drops:write": "consistency", "caches:read": "consistency"},
     "schedules": {"drops:write": "durability"},
     "backlog": {"delays:*": "slowest"},
-    "sessions": {"drops:write": _SESSIONS, "caches:read": f"{_SESSIONS} monotonic-reads"},
+    "sessions": {"drops:write": _SESSIONS, "caches:read": _SESSIONS},
     "sequential": {"caches:read": "order"},
     "deletes": {"drops:delete": "consistency"},
     "replicated": {"caches:read": "staleness"},
@@ -55,7 +55,7 @@ _ONLY_AFTER_RESTART = {
     "stream": {"mutes": "loss once complete"},
 }
 _TAILS = {
-    "slowest": ["max latency < 200ms"],
+    "slowest": ["max latency after heal < 200ms"],
     "tail": ["mean latency after heal not slower than baseline by 100%"],
 }
 """A median tolerates a defect in a part of the requests."""
@@ -73,7 +73,14 @@ _GATEWAY = """service gateway {
 def under(family: Family, condition: str) -> Family:
     defects = DEFECTS[family.name]
     plan = family.plan.replace("  ports ", f'  env    CONDITION = "{condition}"\n  ports ', 1)
-    shapes = dict(family.shapes)
+    # A rare defect shows in a register only if the key is read before it is written again.
+    plan, shapes = plan.replace("keys 60 ", "keys 5 "), dict(family.shapes)
+    if "keys" in shapes:
+        shapes["keys"] = [
+            max(shapes["keys"]) if family.name == "schedules" else min(shapes["keys"])
+        ]
+    if condition == "overlap" and "clients" in shapes:
+        shapes["clients"] = [max(shapes["clients"])]
     if condition == "restart":
         defects = defects | _ONLY_AFTER_RESTART.get(family.name, {})
         plan, shapes["restart"] = _behind_gateways(plan), _RESTARTS
@@ -85,12 +92,15 @@ def under(family: Family, condition: str) -> Family:
         name: Behaviour(breaks, " ".join(expectations), provoked=not needs_exposure)
         for name, breaks in defects.items()
     }
+    # A request that was turned away has no latency.
+    is_unprovable = condition == "retry" and family.name in ("backlog", "baseline", "windows")
+    healthy = Behaviour(unprovable=" ".join(expectations) if is_unprovable else "")
     return replace(
         family,
         name=f"{family.name}@{condition}",
         plan=plan,
         expectations=expectations,
-        behaviours={"healthy": Behaviour(), **behaviours},
+        behaviours={"healthy": healthy, **behaviours},
         shapes={name: values for name, values in shapes.items() if _is_used(name, plan)},
     )
 

@@ -43,6 +43,7 @@ def run_plan(
     seed: int = 0,
     backend: str = "sim",
     files: Mapping[str, str] | None = None,
+    control: str | None = None,
 ) -> Run:
     """Run the only scenario of a plan. The project folder is created, and can be used again."""
     if not (project / "plans").exists():
@@ -60,7 +61,7 @@ def run_plan(
         module_map.cache_clear()
         names = runpy.run_path(str(project / "generated/test_cell.py"))
         (name,) = (name for name in names if name.startswith("test_"))
-        options = Options(backend=backend, seed=seed, reports=project / "reports")
+        options = Options(backend=backend, seed=seed, reports=project / "reports", control=control)
         summary, folder = run_scenario(names[name].planc_scenario, {}, options, Test(name))
     logs = (folder / node.log for node in summary.nodes)
     return Run(summary, any(EXPOSED in log.read_text() for log in logs if log.is_file()))

@@ -55,6 +55,11 @@ class LineTransport:
         self._streams.clear()
 
     async def _open(self, endpoint: Endpoint) -> Streams:
+        # A request on a connection that the server has closed would count as an outage.
+        if (idle := self._streams.get(endpoint.node)) and (
+            idle[0].at_eof() or idle[1].is_closing()
+        ):
+            await self.drop(endpoint)
         if endpoint.node not in self._streams:
             try:
                 self._streams[endpoint.node] = await open_streams(

@@ -1,42 +1,63 @@
-"""Derivation of the conditional defects that an expectation must detect, from its plain ones."""
+"""Derivation of the conditional defects that an expectation must detect, from its plain ones.
+
+A condition concerns a scenario only if the scenario sets it up, with several clients that write or
+with a restart under load. The counts are those of the verdict (`engine.verdicts.reach`).
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
 from planc_runtime.controls.condition_gate import ANSWERS
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements
-from planc_runtime.controls.run_interface import Run
+from planc_runtime.controls.detection_requirement_types import Requirements
+from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.operation_kinds import CONNECT, is_stream_event, kind_of
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.expr import value_of
 from planc_vocabulary.controls.conditions import CONDITIONS, OVERLAP, RESTART, RETRY, SOMETIMES
+from planc_vocabulary.operation_verbs import READING_VERBS
 
 
 def with_conditions(requirements: Requirements, provoked: Mapping[str, bool]) -> Requirements:
     """Add one requirement for each condition that concerns both the expectation and the run."""
-    plain = {
-        each.control: each for each in requirements.items if each.relevant and not each.obstacle
-    }
-
-    def added() -> Iterator[Requirement]:
-        for when in requirements.conditions:
-            usable = [plain[name] for name in CONDITIONS[when].controls if name in plain]
-            if usable and when in provoked:
-                settings = replace(usable[0].settings, when=when)
-                yield replace(usable[0], settings=settings, shared=True, provoked=provoked[when])
-
-    return replace(requirements, items=(*requirements.items, *added()))
+    usable = {e.control: e for e in requirements.items if e.relevant and not e.obstacle}
+    items = [each for each in requirements.items if not each.only_conditional]
+    for when in requirements.conditions:
+        found = next((usable[name] for name in CONDITIONS[when].controls if name in usable), None)
+        if found is not None and when in provoked:
+            settings = replace(found.settings, when=when)
+            items.append(replace(found, settings=settings, shared=True, provoked=provoked[when]))
+    return replace(requirements, items=tuple(items))
 
 
 def provoked_conditions(run: Run) -> dict[str, bool]:
-    """Return the conditions that the run so far calls for, and whether it has produced each."""
-    found = {SOMETIMES: True, OVERLAP: True}
-    if any(node.starts > 1 for node in run.nodes()):
-        found[RESTART] = True
+    """Return the conditions that concern a finished run, and whether it has produced each."""
+    counts = Counter[str]()
+    for each in run.summary.reach:
+        counts[each.condition] += each.count
+    found = {SOMETIMES: True}
+    if counts["overlap"] or ("overlap" in counts and any(_races(w, run) for w in run.workloads)):
+        found[OVERLAP] = counts["overlap"] > 0
+    if counts["restarted"] or ("restarted" in counts and _restarts_under_load(run)):
+        found[RESTART] = counts["restarted"] > 0
     if _has_retries(run):
         found[RETRY] = True
     return found
+
+
+def _races(workload: Workload, run: Run) -> bool:
+    operations = workload.client.operations
+    verbs = {operations[name].meaning.verb for name in workload.mix or operations}
+    return value_of(workload.clients, run.scope()) > 1 and not verbs <= READING_VERBS
+
+
+def _restarts_under_load(run: Run) -> bool:
+    load, faults = run.timeline(), injected_faults(run)
+    return any(
+        e.kind in STOPPING_FAULTS and load.start <= e.record.start < load.end for e in faults
+    )
 
 
 def _has_retries(run: Run) -> bool:

@@ -192,12 +192,10 @@ class Controller:
         run, defect = self._run, self._defect
         measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
         requirements = Derivation(run, self._log, line, measured).of(expectation, window)
-        if defect is None and requirements.conditions:
-            requirements = with_conditions(requirements, provoked_conditions(run))
         reached = defect is not None and any(
             item.subject.reached_by(defect.effects, run.timeline())
             for item in requirements.items
-            if item.control == defect.settings.name
+            if item.settings.name == defect.settings.name
         )
         self._checks.append(Check(line, requirements, reached))
 
@@ -207,7 +205,12 @@ class Controller:
             return
         summary, defect = self._run.summary, self._defect
         if defect is None:
-            record = survey_record(self._checks, summary.expectations)
+            provoked = provoked_conditions(self._run)
+            checks = [
+                replace(each, requirements=with_conditions(each.requirements, provoked))
+                for each in self._checks
+            ]
+            record = survey_record(checks, summary.expectations)
         else:
             await defect.finish()
             record = control_record(self._checks, summary.expectations, defect)

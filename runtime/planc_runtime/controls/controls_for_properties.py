@@ -145,7 +145,11 @@ class Derivation:
         subject = self._subject(measure, window)
         names = _controls_against(declared, measure, symbol, number)
         highest = number * (1 + (self._number(tolerance) or 0))
-        found = (self._sized(name, measure, highest, subject) for name in names)
+        found = [self._sized(name, measure, highest, subject) for name in names]
+        if names == ("no-recovery",):
+            # A node that is back but answers only with errors has not recovered either.
+            errors = self._sized("error-responses", measure, highest, subject)
+            found.append(replace(errors, only_conditional=True))
         exempt = f"no control moves the {measure.name} in the direction that would violate it"
         # A limit on a rate tolerates the loss of some capacity, such as one node's.
         is_of_errors = MEASURES_BY_LABEL[measure.name].of_outages or measure.name in _OF_ERRORS

@@ -57,6 +57,8 @@ class Requirement:
     """The reason why the control cannot be applied to this scenario."""
     relevant: bool = True
     """True if this run made the requests that the control acts on. It is valid for healthy runs."""
+    only_conditional: bool = False
+    """True if the control is tried only under one of the expectation's conditions."""
     provoked: bool = True
     """False if the scenario calls for the control's condition, but its load never produced it."""
 

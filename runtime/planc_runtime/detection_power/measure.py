@@ -25,6 +25,7 @@ from planc_runtime.detection_power.history_prefixes import prefix_until
 from planc_runtime.detection_power.inconclusive_reasons import reason_of
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.normalize import normalize_history
+from planc_runtime.history.operation_kinds import whole_flows
 from planc_runtime.results.detection_power import KEY, DetectionCount, Power
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -94,6 +95,8 @@ def measure(
     """Count the injected anomalies that a checker detects, trying a long history's prefix first."""
     # A custom model expects the client's own operation names.
     form = (lambda part: part) if callable(options.get("model")) else normalize_history
+    if name == "unique-ids" and "of" not in options:
+        history = History(whole_flows(history.operations))  # As its checker sees it.
     parts = [history]
     if method.early and len(history) > 2 * _PREFIX_LENGTH:
         first = history.operations[:_PREFIX_LENGTH]

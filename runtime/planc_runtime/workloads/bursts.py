@@ -22,6 +22,8 @@ _SPARSE = 8
 """Operations between two bursts if they must be rare."""
 _MAX_ADVANCE = 0.15
 """Seconds by which an operation may be early in a frequent burst. A short fault must meet load."""
+_OVERWRITES = frozenset({"write", "delete"})
+"""One of these can hide the loss of a simultaneous one, so half of them are sent alone."""
 _REFUSALS = frozenset(
     {ReplyClass.REJECTED, ReplyClass.ABORTED, ReplyClass.SHED, ReplyClass.DENIED, ReplyClass.ERROR}
 )
@@ -61,7 +63,7 @@ class Bursts:
         self._shape, self._generator, self._log = shape, generator, log
         self._open: list[GeneratedOperation] = []
         self._leader = Member(0, 0.0, in_flight=False)
-        self._size = self._wait = self._followers = 0
+        self._size = self._wait = self._followers = self._owed_alone = 0
 
     @property
     def wants_more(self) -> bool:
@@ -80,10 +82,14 @@ class Bursts:
         """Return the next operation of a process, and its record if it belongs to a burst."""
         if self.wants_more:
             return self._follower(process, now)
+        overwrites = sum(kind.meaning.verb in _OVERWRITES for kind, _ in self._open)
+        self._owed_alone += overwrites if overwrites > 1 and self._shares_key else 0
         self._open = []
         op, is_free = self._generator.draw(process)
-        if not is_free or op[0].meaning.verb in READING_VERBS or self._wait > 0:
+        is_alone = self._owed_alone > 0 and op[0].meaning.verb in _OVERWRITES
+        if not is_free or op[0].meaning.verb in READING_VERBS or self._wait > 0 or is_alone:
             self._wait -= 1
+            self._owed_alone -= is_alone
             return op, None
         self._open, self._leader = [op], Member(process, now)
         self._size = min(self._shape.size, 2) if self._shape.measured else self._shape.size

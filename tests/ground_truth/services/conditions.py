@@ -19,31 +19,31 @@ class Condition:
 
     `overlap`: a conflicting request for the same key is under way. `restart`: the request came
     through a gateway that was restarted. `retry`: the service turned away the previous request for
-    this operation on the same connection. `sometimes`: it is every fifth for its operation.
+    this operation. `sometimes`: it is every fifth for its operation.
     """
 
     def __init__(self, name):
         self.name = name
         self._counts = {}
+        self._turned_away = {}
         self._under_way = []
 
     def count(self, operation):
         self._counts[operation] = self._counts.get(operation, 0) + 1
 
-    def sheds(self, operation, session):
+    def sheds(self, operation):
         """Return whether to turn a request away, so that its client has to try again."""
         due = self.name == "retry" and self._counts[operation] % SHED_PERIOD == 0
-        if due and not session.get(operation):
-            session[operation] = True
-            return True
-        return False
+        if due:
+            self._turned_away[operation] = True
+        return due
 
     @contextlib.asynccontextmanager
-    async def held_by(self, operation, key, session, via_restarted):
+    async def held_by(self, operation, key, via_restarted):
         if self.name != "overlap":
             yield {
                 "restart": via_restarted,
-                "retry": session.pop(operation, False),
+                "retry": self._turned_away.pop(operation, False),
                 "sometimes": self._counts[operation] % PERIOD == 0,
             }[self.name]
             return

@@ -15,18 +15,19 @@ class Gateway(Service):
     def __init__(self, node):
         super().__init__(node)
         self.origin = node.peers[-1]
+        self.idle = []
 
-    async def handle(self, operation, key, body, session):
+    async def handle(self, operation, key, body):
         if operation == "metrics":
             return Status(200)
-        if "origin" not in session:
-            session["origin"] = await self.connect("http")
-        reader, writer = session["origin"]
+        reader, writer = self.idle.pop() if self.idle else await self.connect("http")
         text = json.dumps({**body, "via_restarted": self.restarted})
         head = f"POST /{operation}/{key} HTTP/1.1\r\ncontent-length: {len(text)}\r\n\r\n"
         writer.write((head + text).encode())
         words = (await reader.readuntil(b"\r\n\r\n")).split()
-        return Status(int(words[1]), (await reader.readexactly(int(words[-1]))).decode())
+        text = (await reader.readexactly(int(words[-1]))).decode()
+        self.idle.append((reader, writer))
+        return Status(int(words[1]), text)
 
     async def connect(self, port):
         return await asyncio.open_connection(self.origin.address, self.origin.ports[port])

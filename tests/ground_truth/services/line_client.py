@@ -12,7 +12,8 @@ class Client:
         self.streams = None
 
     async def ask(self, request, *, finds):
-        if self.streams is None:
+        if self.streams is None or self.streams[0].at_eof() or self.streams[1].is_closing():
+            await self.close()
             address, port = self.endpoint.address, self.endpoint.port
             self.streams = await asyncio.open_connection(address, port)
         reader, writer = self.streams

@@ -11,18 +11,18 @@ import json
 ENDED = (EOFError, ConnectionError)
 
 
-async def ask(service, text, session):
+async def ask(service, text):
     """Return the status and the value of a request."""
     request = json.loads(text)
     key = str(request["key"]).lower()
-    result = await service.handle(request["op"], key, request["body"], session)
+    result = await service.handle(request["op"], key, request["body"])
     if hasattr(result, "code"):
         return result.code, json.loads(result.text or "{}").get("value")
     return 200, result
 
 
-async def envelope(service, text, session):
-    status, value = await ask(service, text, session)
+async def envelope(service, text):
+    status, value = await ask(service, text)
     return json.dumps({"status": status, "value": value})
 
 
@@ -44,10 +44,9 @@ def plain(exchange):
 
     async def start(service, address, port):
         async def serve(reader, writer):
-            session = {}
             with contextlib.closing(writer), contextlib.suppress(*ENDED):
                 while True:
-                    writer.write(await exchange(service, reader, session))
+                    writer.write(await exchange(service, reader))
 
         return await asyncio.start_server(serve, address, port)
 
@@ -55,26 +54,25 @@ def plain(exchange):
 
 
 @plain
-async def lines(service, reader, session):
-    return f"{await envelope(service, await reader.readuntil(), session)}\n".encode()
+async def lines(service, reader):
+    return f"{await envelope(service, await reader.readuntil())}\n".encode()
 
 
 async def posted(service, reader, form, kind):
     head = (await reader.readuntil(b"\r\n\r\n")).decode().lower()
     size = int(head.partition("content-length:")[2].split("\r")[0])
-    # Each call opens a connection of its own, so all calls share one session.
-    body = form.format(await envelope(service, await reader.readexactly(size), service.shared))
+    body = form.format(await envelope(service, await reader.readexactly(size)))
     head = f"HTTP/1.1 200 X\r\ncontent-type: {kind}\r\ncontent-length: {len(body)}"
     return f"{head}\r\n\r\n{body}".encode()
 
 
 @plain
-async def events(service, reader, _):
+async def events(service, reader):
     return await posted(service, reader, "data: {}\n\n", "text/event-stream")
 
 
 @plain
-async def documents(service, reader, _):
+async def documents(service, reader):
     return await posted(service, reader, "{}", "application/json")
 
 
@@ -82,11 +80,11 @@ REDIS_ERRORS = {404: "NOGROUP", 409: "BUSYKEY", 429: "BUSY"}
 
 
 @plain
-async def redis(service, reader, session):
+async def redis(service, reader):
     words = []
     for _ in range(int((await reader.readuntil())[1:])):
         words.append(await reader.readexactly(int((await reader.readuntil())[1:]) + 2))
-    status, value = await ask(service, words[1], session)
+    status, value = await ask(service, words[1])
     if status == 404 and words[0].startswith(b"GET"):
         return b"$-1\r\n"
     if status >= 400:
@@ -100,11 +98,10 @@ async def websocket(service, address, port):
     from websockets.exceptions import ConnectionClosed
 
     async def handle(socket):
-        session = {}
         with contextlib.suppress(ConnectionClosed, *ENDED):
             async for text in socket:
                 if socket.request.path != "/follow":
-                    await socket.send(await envelope(service, text, session))
+                    await socket.send(await envelope(service, text))
                     continue
                 async for message in follow(service, text):
                     await socket.send(message)
@@ -122,12 +119,9 @@ async def grpc(service, address, port):
     from grpclib.exceptions import GRPCError
     from grpclib.server import Server
 
-    sessions = {}
-
     async def unary(stream):
-        session = sessions.setdefault(stream.peer.addr(), {})
         try:
-            status, value = await ask(service, (await stream.recv_message()).value, session)
+            status, value = await ask(service, (await stream.recv_message()).value)
         except ENDED:
             await stream.cancel()
             return

@@ -38,8 +38,6 @@ class Service:
             if ":" in self.behaviour:
                 self.defect_of_any = Defect(self.behaviour, Status(409), Status(500))
                 self.behaviour = "healthy"
-        self.shared = {}
-        """The session of the protocols that do not keep their connections."""
         self.random = random.Random(node.seed)
         self.requests = 0
         self.first_request = None
@@ -77,8 +75,8 @@ class Service:
     async def respond(self, operation, key, body):
         return await getattr(self, f"on_{operation}")(key, **body)
 
-    async def handle(self, operation, key, body, session):
-        """Serve a request of any protocol. `session` belongs to its connection."""
+    async def handle(self, operation, key, body):
+        """Serve a request of any protocol."""
         respond = partial(self.respond, operation, key, body)
         if operation == "metrics":
             return await respond()
@@ -88,9 +86,9 @@ class Service:
             return await respond()
         via_restarted = body.pop("via_restarted", False)
         self.condition.count(operation)
-        if self.condition.sheds(operation, session):
+        if self.condition.sheds(operation):
             return Status(429)
-        async with self.condition.held_by(operation, key, session, via_restarted) as holds:
+        async with self.condition.held_by(operation, key, via_restarted) as holds:
             _HOLDS.set(holds)
             if self.defect_of_any is None:
                 return await respond()
@@ -109,14 +107,13 @@ class Service:
         await server.serve_forever()
 
     async def _serve(self, reader, writer):
-        session = {}
         try:
             while True:
                 head = (await reader.readuntil(b"\r\n\r\n")).decode().lower()
                 size = head.partition("content-length:")[2].split("\r")[0]
                 body = json.loads(await reader.readexactly(int(size or 0)) or "{}")
                 operation, _, key = head.split()[1][1:].partition("/")
-                writer.write(_encoded(await self.handle(operation, key, body, session)))
+                writer.write(_encoded(await self.handle(operation, key, body)))
         except (asyncio.IncompleteReadError, ConnectionError):
             writer.close()
 

@@ -26,7 +26,6 @@ MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
 _PER_NODE_MEASURE = "share of requests"
-_OF_REQUESTS = frozenset({_PER_NODE_MEASURE, "staleness"})
 
 
 def measure(
@@ -77,7 +76,9 @@ def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[
     """Return the operations that a measure considers, which excludes the engine's final reads."""
     function = None if name == _PER_NODE_MEASURE else of
     # A flow and its requests are the same work, so only one of them counts unless it is named.
-    left_out = "" if function else FLOW if name in _OF_REQUESTS else REQUEST
+    # Staleness selects by itself those that the checkers see.
+    counts_all = function or name == "staleness"
+    left_out = "" if counts_all else FLOW if name == _PER_NODE_MEASURE else REQUEST
     return [
         o
         for o in operations
