@@ -62,7 +62,7 @@ kv = planc.client(
                 "CssCCh5wbGFucy9ncnBjL3N5c3RlbXMvc3RvcmUucHJvdG8SDWV4YW1wbGUuc3RvcmUaH2dvb2dsZS9wcm90b2J1Zi90aW1lc3RhbXAucHJvdG8iYgoFRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhAKCHJldmlzaW9uGAMgASgDEisKB3dyaXR0ZW4YBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkwKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhUKCGV4cGVjdGVkGAMgASgMSACIAQFCCwoJX2V4cGVjdGVkMj8KBVN0b3JlEjYKA1B1dBIZLmV4YW1wbGUuc3RvcmUuUHV0UmVxdWVzdBoULmV4YW1wbGUuc3RvcmUuRW50cnliBnByb3RvMw==",
             ),
         ),
-        # > cas(k, old, new) grpc Store.Put { key: k, value: new, expected: old }
+        # > cas(k, old, new) grpc Store.Put { key: k, value: new, expected: if ol...
         planc.operation(
             "cas",
             ["k", "old", "new"],
@@ -73,7 +73,11 @@ kv = planc.client(
                     {
                         "key": planc.var("k"),
                         "value": planc.var("new"),
-                        "expected": planc.var("old"),
+                        "expected": planc.if_else(
+                            planc.var("old") == None,
+                            "",
+                            planc.var("old"),
+                        ),
                     },
                 ),
                 {},
