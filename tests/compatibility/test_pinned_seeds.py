@@ -108,7 +108,7 @@ def test_the_version_decides_whether_a_framing_bug_shows(
 
     assert (summary.simulator, summary.verdict.value) == (
         version,
-        ("passed", "failed")[version - 1],
+        "passed" if version == 1 else "failed",
     )
     assert summary.replay.endswith(f"--simulator {version}")
     assert any("simulator 1" in remark for remark in summary.remarks) == (version == 1)
