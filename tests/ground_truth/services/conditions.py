@@ -71,7 +71,8 @@ class Defect:
             return await respond()
         if holds and self.kind == "drops":
             return None
-        if holds and self.kind == "repeats":
+        # An attempt that got a status may have been refused, and would then be no repetition.
+        if holds and self.kind == "repeats" and hasattr(await respond(), "code"):
             await respond()
         if holds and self.kind == "delays":
             await asyncio.sleep(0.3)

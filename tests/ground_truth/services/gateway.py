@@ -38,10 +38,10 @@ class Gateway(Service):
             with contextlib.closing(origin):
                 origin.write(await reader.readuntil(b"\r\n\r\n"))
                 writer.write(await messages.readuntil(b"\r\n\r\n"))
-                while not reader.at_eof():
-                    message = await messages.readuntil(b"\n\n")
+                # The messages of a batch share one position, so a batch must not be split.
+                while not reader.at_eof() and (batch := await messages.read(1 << 16)):
                     if not (self.after_restart("mutes") and self.random.random() < 0.2):
-                        writer.write(message)
+                        writer.write(batch)
 
     async def run(self):
         await asyncio.start_server(self.stream, self.node.address, self.node.ports["gossip"])
