@@ -217,6 +217,7 @@ _OTHER_PAGES = (
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
+    "[power cuts](power-cuts.md)",
     "[HTTP](http.md), [sessions and flows](sessions.md), [streams](streams.md)",
     "[Python](python.md)",
 )

@@ -172,8 +172,8 @@ FAULTS: dict[str, FaultDefinition] = {
             function=True
         ),
         FaultDefinition(
-            "lose_unsynced", "lose unsynced writes of {nodes}", "disk", "lose_unsynced",
-            function=True,
+            "lose_unsynced", "lose unsynced writes [in {pattern}] of {nodes}", "disk",
+            "lose_unsynced", function=True,
         ),
         FaultDefinition(
             "flip_bits", "flip [{count}] bits in {pattern} of {nodes}", "disk", "flip_bits",

@@ -943,7 +943,7 @@ module.exports = grammar({
 
     fail_fsync: $ => seq('fail', 'fsync', 'of', $.targets),
 
-    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', 'of', $.targets),
+    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', optional(seq('in', $.text)), 'of', $.targets),
 
     flip_bits: $ => seq('flip', optional($._count), 'bits', 'in', $.text, 'of', $.targets),
 

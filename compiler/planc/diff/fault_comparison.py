@@ -82,7 +82,11 @@ def compare_faults(
     compare_fault_amounts(differ, old, new, scope, word)
     compare_durations(differ, old, new, scope, word)
     compare_fault_targets(differ, old, new, scope)
-    differ.different("fault", f"the files of {word}", old.pattern, new.pattern, scope)
+    if (old.pattern is None) != (new.pattern is None):
+        verdict = WEAKER if old.pattern is None else DIFFERENT
+        differ.add(verdict, "fault", f"the files of {word}", old, new, scope)
+    else:
+        differ.different("fault", f"the files of {word}", old.pattern, new.pattern, scope)
     if len(differ.found) == before and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "fault", "the fault", old, new, scope)
 

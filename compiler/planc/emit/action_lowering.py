@@ -159,11 +159,13 @@ class Actions:
 
     def fault_arguments(self, node: m.FaultInjection) -> list[Argument]:
         found: list[Argument] = []
-        if node.pattern is not None:
+        is_option = node.name == "lose_unsynced"
+        if node.pattern is not None and not is_option:
             found += [Argument(self.exprs.lower(node.pattern))]
         if node.links is not None:
             found += [Argument(self.links(node.links))]
         found += [Argument(self.exprs.lower(target)) for target in node.targets]
+        found += self.exprs.options(pattern=node.pattern) if is_option else []
         if node.amount is not None:
             found += self.amount(node)
         if node.version is not None:

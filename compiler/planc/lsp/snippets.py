@@ -99,7 +99,7 @@ def fault_patterns() -> dict[str, tuple[str, str]]:
     """Return the label and snippet pattern of each built-in fault, by kind."""
     patterns = {}
     for kind, fault in FAULTS.items():
-        words = [word for word in fault.form.split() if word not in ("[from", "T]")]
+        words = [word for word in fault.form.split() if word not in ("[from", "T]", "[in", "S]")]
         pattern = " ".join(_SLOT_SNIPPETS.get(word, word) for word in words)
         if fault.lasts and not fault.ends_itself and kind != "flap":
             pattern += " for {5s}"

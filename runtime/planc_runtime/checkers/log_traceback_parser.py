@@ -18,9 +18,12 @@ _LINKS = {
 }
 _EXCEPTION_NAME = re.compile(r"\b[A-Z]\w*(?:Error|Exception)\b")
 _PANIC = re.compile(
-    r"(panic: |fatal error: |thread '.*' panicked at |Exception in thread \"[^\"]*\" ).*"
+    r"(panic: |fatal error: |thread '.*' (\(\d+\) )?panicked at "
+    r"|Exception in thread \"[^\"]*\" ).*"
 )
 """Panics and uncaught exceptions in Go, Rust and Java."""
+_RUST_LOCATION = re.compile(r"thread .* panicked at \S+:\d+:\d+:")
+"""Rust prints the message of a panic on the next line."""
 _JAVA_CAUSE = "Caused by: "
 
 
@@ -63,7 +66,9 @@ def parse_tracebacks(lines: Iterable[str]) -> list[Raised]:
     for whole in lines:
         margin = _MARGIN.match(whole)
         line = whole[margin.end() :] if margin else whole
-        if _HEADER in line:
+        if found and found[-1].is_panic and _RUST_LOCATION.fullmatch(found[-1].message):
+            found[-1].message += f" {line}"
+        elif _HEADER in line:
             frames = []
         elif separator := _SEPARATOR.match(whole):
             # A member that was never raised has no traceback.

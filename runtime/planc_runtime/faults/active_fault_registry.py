@@ -285,6 +285,7 @@ def _update_evidence(injected: ActiveFault) -> None:
     found = [handle.evidence for handle in injected.handles]
     injected.record.hold = weakest([evidence.hold for evidence in found])
     injected.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
+    injected.record.rolled_back = [each for evidence in found for each in evidence.rolled_back]
 
 
 def weakest(statuses: Collection[InjectionStatus]) -> InjectionStatus:

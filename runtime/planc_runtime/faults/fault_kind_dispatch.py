@@ -63,8 +63,9 @@ async def _apply(
                 nodes, partial(process_faults.signal, topology=topology, name=name)
             )
         case "lose_unsynced":
+            pattern = targets.amounts.get("pattern")
             return await process_faults.on_each(
-                nodes, partial(process_faults.lose_unsynced, topology=topology)
+                nodes, partial(process_faults.lose_unsynced, topology=topology, pattern=pattern)
             )
         case kind if kind in LINK_FAULTS:
             return await link_faults.impair(fault, targets, topology, rng)

@@ -4,11 +4,18 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from functools import partial
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.interfaces.backend import CanPause, FaultHandle, HasDisks, SendsSignals
+from planc_runtime.interfaces.backend import (
+    CanPause,
+    ControlsWriteBack,
+    FaultHandle,
+    HasDisks,
+    SendsSignals,
+)
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, skipped
 from planc_runtime.interfaces.node import NodeState
 
@@ -39,20 +46,28 @@ async def start(node: FaultTarget) -> FaultHandle:
     return CallbackHandle(await node.start())
 
 
-async def lose_unsynced(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
-    """Cut a node's power, which discards its unsynced writes.
+async def lose_unsynced(
+    node: FaultTarget, topology: FaultTopology, pattern: str | None = None
+) -> FaultHandle:
+    """Cut a node's power, which discards its unsynced writes, or those in some files.
 
     If the node is already down, only its disk is affected, and the earlier fault restarts it.
     """
     world = topology.world
     if not isinstance(world, HasDisks):
         raise NotSupported(world.name, "lose unsynced writes")
+    if pattern is None:
+        lose = partial(world.lose_unsynced, node.machine)
+    elif isinstance(world, ControlsWriteBack):
+        lose = partial(world.lose_unsynced_in, node.machine, str(pattern))
+    else:
+        raise NotSupported(world.name, "limit a power cut to some files")
     if node.state not in UP and not node.restarting:
-        return CallbackHandle(await world.lose_unsynced(node.machine))
+        return CallbackHandle(await lose())
     ended = await _end(node, node.kill)
     if ended.hold is not InjectionStatus.INSTALLED:
         return CallbackHandle(ended)
-    return _down(node, await world.lose_unsynced(node.machine))
+    return _down(node, await lose())
 
 
 async def pause(node: FaultTarget, topology: FaultTopology) -> FaultHandle:

@@ -268,6 +268,17 @@ class HasDisks(Protocol):
         """Flip `count` bits in the files of the data directory that match `glob`."""
 
 
+@runtime_checkable
+class ControlsWriteBack(Protocol):
+    """The parts of the capability `lose_unsynced` that decide which writes reach the disk."""
+
+    async def lose_unsynced_in(self, node: str, pattern: str) -> Evidence:
+        """Like `HasDisks.lose_unsynced`, but keep the changes of the files that do not match."""
+
+    async def flush_disk(self, node: str) -> None:
+        """Make all changes to a node's disk durable, as sync(2) does. The node may be down."""
+
+
 Damage = Callable[[int, Random], int | None]
 """A function from the size of a file to its remaining size. None deletes the file."""
 

@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
+from planc_vocabulary.rolled_back import RolledBack
+
 
 class InjectionStatus(StrEnum):
     INSTALLED = "installed"
@@ -47,6 +49,8 @@ class Evidence:
     data: Mapping[str, Any] = field(default_factory=dict)
     effect: Effect | None = None
     """Set when the fault is healed. None if the effect cannot be observed."""
+    rolled_back: tuple[RolledBack, ...] = ()
+    """The changes that a power cut undid."""
 
 
 def installed(proof: str, **data: Any) -> Evidence:

@@ -177,9 +177,13 @@ def fail_fsync(t: Expr, seconds: Any = None) -> Action:
     return _on_nodes("fail_fsync", t, seconds)
 
 
-def lose_unsynced(t: Expr, seconds: Any = None) -> Action:
-    """Simulate a power loss, which discards unsynced data. Healing restarts the nodes."""
-    return _on_nodes("lose_unsynced", t, seconds)
+def lose_unsynced(t: Expr, seconds: Any = None, pattern: Any = None) -> Action:
+    """Simulate a power loss, which discards unsynced data. Healing restarts the nodes.
+
+    With `pattern`, only the files that match lose data.
+    """
+    files = {} if pattern is None else {"pattern": pattern}
+    return _on_nodes("lose_unsynced", t, seconds, **files)
 
 
 def exhaust_files(t: Expr, seconds: Any = None) -> Action:
@@ -203,7 +207,7 @@ def inject(
     """Inject any fault of the vocabulary. The arguments are files, links, nodes, then amounts."""
     waiting, slots = list(what), list(FAULTS[kind].slots)
     given: dict[str, Any] = {"jitter": jitter} if jitter else {}
-    if "pattern" in slots:
+    if "pattern" in slots and len(waiting) > 1:
         given["pattern"] = waiting.pop(0)
     links = waiting.pop(0) if "links" in slots else None
     targets = tuple(waiting.pop(0) for slot in slots if slot == "nodes")

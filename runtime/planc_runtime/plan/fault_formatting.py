@@ -52,6 +52,8 @@ def _values(fault: Fault) -> Callable[[str], str]:
                 return next(waiting, "")
             case "links":
                 return fault.links.describe() if fault.links else ""
+            case "pattern" if slot not in given:
+                return ""
             case "delay" | "by":
                 return shown[slot](given[slot]) + jitter
         return shown.get(slot, describe)(given[slot])

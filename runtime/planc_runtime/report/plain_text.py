@@ -30,6 +30,7 @@ def describe(summary: ScenarioSummary) -> str:
             lines += ["", *_expectation(expectation)]
     missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
     lines += [f"{each.line}  {each.name}: {each.hold}: {each.proof}" for each in missed]
+    lines += summary.describe_rollbacks()
     lines += [f"{each.line}  {each.text}  (not reached)" for each in summary.not_reached]
     lines += [f"network of {condition}" for condition in summary.conditions]
     lines += summary.remarks

@@ -19,10 +19,12 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.result_kinds import LATE, ResultKind
+from planc_vocabulary.rolled_back import RolledBack, describe_changes
 
 FILE_NAME = "summary.json"
 WITHIN_BUDGET = "the run stays within its budget"
 """The text of the implicit expectation that a livelock or a message storm violates."""
+_ROLLBACKS = 5
 
 
 class ScenarioVerdict(StrEnum):
@@ -91,6 +93,33 @@ class FaultSummary(Record):
     """The number of times that it had an effect. It is None if uncountable or still active."""
     effect: str = ""
     """The effect, or the reason why there was none: "packets cut off: 31"."""
+    rolled_back: list[RolledBack] = Field(default_factory=list)
+    """The changes that a power cut undid, by node and path."""
+
+    def describe_rollback(self) -> list[str]:
+        """Return one sentence for each node on which a power cut undid changes."""
+        return [
+            f"{self.line}: the power cut of {node} at {self.start:.3f} s rolled back "
+            + describe_changes([each for each in self.rolled_back if each.node == node])
+            for node in dict.fromkeys(each.node for each in self.rolled_back)
+        ]
+
+
+class ExitSummary(Record):
+    """An exit of a node that planc did not request."""
+
+    node: str
+    at: float
+    """The time at which it was detected, in seconds on the controller's clock."""
+    status: int | None = None
+    """The exit status, or the negated number of a signal."""
+    cause: str = ""
+    """The part of the plan that caused or allows the exit. Empty if there is none."""
+    reason: str = ""
+    """The exception that ended the node, or else its last message that is no part of a backtrace.
+    """
+    last_lines: list[str] = Field(default_factory=list)
+    """The end of its log, with backtraces shortened."""
 
 
 class WorkloadSummary(Record):
@@ -172,6 +201,7 @@ class ScenarioSummary(Record):
     """The command that repeats exactly this run."""
     expectations: list[ExpectationSummary] = Field(default_factory=list)
     faults: list[FaultSummary] = Field(default_factory=list)
+    exits: list[ExitSummary] = Field(default_factory=list)
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
     conditions: list[str] = Field(default_factory=list)
@@ -183,6 +213,10 @@ class ScenarioSummary(Record):
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
+
+    def describe_rollbacks(self) -> list[str]:
+        """Return what the last power cuts rolled back. The report lists all of them."""
+        return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
 
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder atomically, and return its path."""

@@ -107,7 +107,8 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         if outcome.ok:
             continue
         style = STYLE.get(outcome.verdict)
-        failures = _failures(reports / outcome.folder)
+        summary = ScenarioSummary.find(reports / outcome.folder)
+        failures = _failures(summary)
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
         reason = _without_repeated_failure(outcome.because, failures).replace("\n", "\n    ")
@@ -120,13 +121,14 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
                 _print(console, line, indent)
         if background:
             _print(console, f"  note: {background}", 4)
+        for line in summary.describe_rollbacks() if summary else ():
+            _print(console, f"  note: {line}", 4)
         if outcome.replay:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
 
 
-def _failures(folder: Path) -> list[Failure]:
+def _failures(summary: ScenarioSummary | None) -> list[Failure]:
     """Return the expectations of a scenario that did not pass, and the statements not reached."""
-    summary = ScenarioSummary.find(folder)
     if summary is None:
         return []
     return [

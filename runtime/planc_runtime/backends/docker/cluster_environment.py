@@ -277,11 +277,17 @@ class DockerWorld:
         return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:
+        return await self.lose_unsynced_in(node, None)
+
+    async def flush_disk(self, node: str) -> None:
+        self._instrumentation.flush(node)
+
+    async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
         self._require("lose_unsynced")
         running = [other for other in self._nodes.values() if other.incarnation is not None]
         in_use = [folder.resolve() for other in running for folder in other.volumes().values()]
         stores = self._instrumentation.stores(node)
-        return await self._faults.cut_power(self._nodes[node], stores, in_use)
+        return await self._faults.cut_power(self._nodes[node], stores, in_use, pattern)
 
     def set_names(
         self,

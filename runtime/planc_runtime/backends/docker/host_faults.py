@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -64,7 +63,11 @@ class DockerHostFaults:
         return await inject(node.host_rules.disks, rule, begin, end)
 
     async def cut_power(
-        self, node: DockerNode, stores: Mapping[Path, Path], in_use: Sequence[Path]
+        self,
+        node: DockerNode,
+        stores: Mapping[Path, Path],
+        in_use: Sequence[Path],
+        pattern: str | None,
     ) -> Evidence:
         """Discard the unsynced writes of a node that is down.
 
@@ -75,7 +78,9 @@ class DockerHostFaults:
             return skipped(
                 f"{name} is running; only a node that is down can lose its unsynced writes"
             )
-        loss = await asyncio.to_thread(node.files.access, roll_back_all, stores, in_use)
+        mounts = {folder.resolve(): point for point, folder in node.volumes().items()}
+        mounts.pop(node.placement.data.resolve(), None)
+        loss = await node.files.access.in_thread(roll_back_all, stores, in_use, pattern, mounts)
         evidence = readback_evidence.power_cut(name, loss)
         if loss is not None and not loss.seen:
             advice = "only its volumes and its data directory lose writes"

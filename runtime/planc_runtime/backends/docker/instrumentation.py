@@ -51,6 +51,8 @@ class Instrumentation:
         self._names = self._directory / "names"
         self._volume_root = volume_root
         self._stores: dict[str, dict[Path, Path]] = {}
+        self._journaled: dict[str, State] = {}
+        """The disk of each node whose writes are journaled."""
 
     def new_coverage(self) -> ContainerCoverage:
         return ContainerCoverage(self._engine, FileAccess(self._rpc), self._directory)
@@ -67,6 +69,8 @@ class Instrumentation:
         files: State = dict.fromkeys(self._faults & _LIMITS, True)
         if self._faults & _FILES:
             files.update(self._disk(spec, placement))
+        if "lose_unsynced" in self._faults:
+            self._journaled[spec.name] = files
         calls: tuple[SyscallRule, ...] = ()
         if self._faults & _INTERCEPTED:
             calls = syscall_sets.SYNCS + syscall_sets.calls_for(files)
@@ -77,19 +81,30 @@ class Instrumentation:
         program = launcher.install(self._names, f"node-{spec.name}", code)
         return replace(launcher.with_programs(spec, self._names), argv=(program, *spec.argv))
 
-    async def with_clock(
-        self, spec: ContainerSpec, argv: tuple[str, ...], clock: State
+    async def for_command(
+        self, spec: ContainerSpec, argv: tuple[str, ...], clock: State | None
     ) -> tuple[str, ...]:
-        """Return a command that runs in a node's container with the node's wrong clock."""
-        if not self._faults & _CLOCKS:
+        """Return a command that runs in a node's container, with the node's wrong clock, if any.
+
+        If the node's writes are journaled, the command's syncs make them durable.
+        """
+        states = [clock] if clock is not None and self._faults & _CLOCKS else []
+        disk = self._journaled.get(spec.name)
+        if not states and disk is None:
             return argv
         path = await self._path(spec)
         key = (
             "command-" + hashlib.sha256(repr((spec.name, path, argv[0])).encode()).hexdigest()[:16]
         )
-        self._rpc.request("expect", key=key, files=None, states=[clock], command=True)
-        code = launcher.build(key, argv[0], path, (), use_init=False)
+        self._rpc.request("expect", key=key, files=disk, states=states, command=True)
+        calls = () if disk is None else syscall_sets.COMMAND_SYNCS
+        code = launcher.build(key, argv[0], path, calls, use_init=False)
         return (launcher.install(self._names, key, code), *argv)
+
+    def flush(self, node: str) -> None:
+        """Make all journaled writes of a node durable."""
+        if node in self._journaled:
+            self._rpc.request("flush", disk=self._journaled[node])
 
     def idle(self, spec: ContainerSpec) -> ContainerSpec:
         return launcher.idle(spec, self._names)

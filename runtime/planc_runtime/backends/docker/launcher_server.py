@@ -9,11 +9,15 @@ import os
 import selectors
 import socket
 import time
-from collections.abc import Iterable, Iterator, Set
+from collections.abc import Callable, Iterable, Iterator, Set
 
+from planc_runtime.linux.host_faults.command_syncs import report_syncs
 from planc_runtime.linux.host_faults.injector import HostFaultInjector, State
 from planc_runtime.linux.host_faults.vdso_patch import Unpatchable
+from planc_runtime.linux.host_faults.write_journal import sync_saved
 from planc_runtime.linux.process import libc, procfs
+from planc_runtime.linux.syscalls.container_paths import ContainerPaths
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 SOCKET = "launchers.sock"
 _INIT = "docker-init"
@@ -30,6 +34,8 @@ class ContainerInjectors:
     def __init__(self, selector: selectors.BaseSelector) -> None:
         self._selector = selector
         self._injectors: dict[int, HostFaultInjector] = {}
+        self._commands: list[SyscallBroker] = []
+        """The brokers of the commands whose syncs reach a node's journals."""
         self.expected: dict[str, State] = {}
         """The `files` and `states` for each launcher, by its key. Containers cannot choose them."""
         self._listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -47,6 +53,10 @@ class ContainerInjectors:
         """Admit a launcher, and handle pending system calls and clock updates."""
         for injector in self._injectors.values():
             injector.process_events(ready)
+        for broker in [each for each in self._commands if each in ready and not each.take()]:
+            self._commands.remove(broker)
+            self._selector.unregister(broker)
+            broker.close()
         if self._listener in ready:
             with self._listener.accept()[0] as connection, contextlib.suppress(OSError):
                 self._admit(connection)
@@ -68,6 +78,25 @@ class ContainerInjectors:
         injector.close()
         return injector.syncs()
 
+    def record_sync(self, disk: State, path: str | None) -> None:
+        """Record a command's sync in the journals of a node, whether or not that is running."""
+        for injector in self._injectors.values():
+            if disk["store"] in injector.stores:
+                injector.apply({"what": "sync", "path": path})
+                return
+        for data, store in {disk["data"]: disk["store"], **disk["volumes"]}.items():
+            sync_saved(data, store, path)
+
+    def _watch_command(self, listener: int, disk: State) -> None:
+        def record(path: str | None, resume: Callable[[], object]) -> None:
+            self.record_sync(disk, path)
+            resume()
+
+        broker = SyscallBroker(listener)
+        report_syncs(broker, record, ContainerPaths(disk["mounts"]))
+        self._selector.register(broker, selectors.EVENT_READ)
+        self._commands.append(broker)
+
     def _of(self, pid: int) -> HostFaultInjector:
         if pid not in self._injectors:
             self._injectors[pid] = HostFaultInjector(self._selector, tree_root(pid))
@@ -84,7 +113,9 @@ class ContainerInjectors:
             injector = HostFaultInjector(self._selector, process.pid)
         else:
             injector = self._of(process.parent if _name(process.parent) == _INIT else process.pid)
-        if passed:
+        if passed and expected["command"]:
+            self._watch_command(passed[0], expected["files"])
+        elif passed:
             injector.watch(passed[0], expected["files"])
         if expected["states"]:
             libc.trace_exec(process.pid)

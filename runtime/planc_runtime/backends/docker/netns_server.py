@@ -75,6 +75,10 @@ class ContainerNetnsServer(NetnsServer):
     def _do_host_fault(self, pid: int, state: State) -> Reply:
         return self.injectors.apply(pid, state), []
 
+    def _do_flush(self, disk: State) -> Reply:
+        self.injectors.record_sync(disk, None)
+        return None, []
+
     def _do_ended(self, pid: int) -> Reply:
         return self.injectors.release(pid), []
 

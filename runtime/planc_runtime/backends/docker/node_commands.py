@@ -105,9 +105,8 @@ class ContainerCommands:
         self, node: DockerNode, container: Container, argv: tuple[str, ...]
     ) -> CommandResult:
         """Run a program in a container, with the clock of a node."""
-        if node.host_rules.clocks:
-            clock = node.host_rules.clock()
-            argv = await self._instrumentation.with_clock(container.spec, argv, clock)
+        clock = node.host_rules.clock() if node.host_rules.clocks else None
+        argv = await self._instrumentation.for_command(container.spec, argv, clock)
         result = await self._api.run(container.id, argv, _NO_COVERAGE)
         if result["errors"] == launcher.FAILED:
             raise NotExecutable(os.strerror(errno.ENOENT))

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import os
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from pathlib import Path
 
@@ -17,6 +18,8 @@ from planc_runtime.backend_support.launch import command_line
 from planc_runtime.interfaces.backend import HostCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
+
+RecordSync = Callable[[str | None], Awaitable[None]]
 
 
 class SupervisedCommand:
@@ -47,11 +50,17 @@ class CommandLauncher:
         self._numbers = itertools.count(1)
 
     async def run(
-        self, host: str, command: HostCommand, clock: list[State], proxy: dict[str, str] | None
+        self,
+        host: str,
+        command: HostCommand,
+        clock: list[State],
+        proxy: dict[str, str] | None,
+        record_sync: RecordSync | None = None,
     ) -> SupervisedCommand:
         """Start a program on a host. Raises CannotRun if the exec fails.
 
         `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
+        `record_sync` receives each sync of the program before that takes effect.
         """
         launch, (name, *arguments) = command.launch, command.argv
         if launch is None:
@@ -70,8 +79,17 @@ class CommandLauncher:
             command.output,
             False,
             clock,
+            files=None if record_sync is None else {"command_syncs": True},
             proxy=proxy,
             errors=command.errors,
             auxiliary=True,
         )
+        if record_sync is not None:
+            relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))
+            incarnation.ended.add_done_callback(lambda _: relay.cancel())
         return SupervisedCommand(self._control, incarnation)
+
+    async def _relay_syncs(self, command: Incarnation, record_sync: RecordSync) -> None:
+        while True:
+            await record_sync(await command.syncs.get())
+            await self._control.send(command, "synced")

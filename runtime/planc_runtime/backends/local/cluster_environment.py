@@ -148,7 +148,9 @@ class LocalWorld:
         self._network.host(host)
         node = self._nodes.get(host)
         clock = [node.host_rules.clock()] if node is not None and node.host_rules.clocks else []
-        return await self._commands.run(host, command, clock, self._network.proxy_config(host))
+        record_sync = node.record_sync if node is not None and node.is_journaled else None
+        proxy = self._network.proxy_config(host)
+        return await self._commands.run(host, command, clock, proxy, record_sync)
 
     def open_socket_channel(self) -> int | None:
         """See `CanExec`."""
@@ -191,8 +193,14 @@ class LocalWorld:
         )
 
     async def lose_unsynced(self, node: str) -> Evidence:
+        return await self.lose_unsynced_in(node, None)
+
+    async def flush_disk(self, node: str) -> None:
+        await self._nodes[node].record_sync(None)
+
+    async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
         self._require("lose_unsynced")
-        return await self._host_faults.cut_power(self._nodes[node], self._store(node))
+        return await self._host_faults.cut_power(self._nodes[node], self._store(node), pattern)
 
     def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
         """Return the calls that a node's supervisor must intercept, or None if no fault needs any.

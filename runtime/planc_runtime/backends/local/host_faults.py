@@ -94,14 +94,14 @@ class LocalHostFaults:
 
         return await inject(node.host_rules.resources, rule, begin, end)
 
-    async def cut_power(self, node: LocalNode, store: Path) -> Evidence:
+    async def cut_power(self, node: LocalNode, store: Path, pattern: str | None) -> Evidence:
         """Discard the unsynced writes of a node that is down."""
         name = node.placement.name
         if node.incarnation is not None:
             return skipped(
                 f"{name} is running; only a node that is down can lose its unsynced writes"
             )
-        loss = await asyncio.to_thread(roll_back, node.placement.data, store)
+        loss = await asyncio.to_thread(roll_back, node.placement.data, store, pattern)
         return readback_evidence.power_cut(name, loss)
 
     async def flip_bits(self, node: LocalNode, pattern: str, count: int) -> Evidence:

@@ -21,6 +21,7 @@ from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
 from planc_runtime.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
 from planc_runtime.linux.coverage_snapshot.snapshot import save_processes
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
+from planc_runtime.linux.host_faults.write_journal import sync_saved
 from planc_runtime.linux.process import process_tree_signals
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
 
@@ -194,6 +195,20 @@ class LocalNode:
             return skipped(f"{self._placement.name} exited before it received SIG{name}")
         pids = reply["pids"]
         return installed(f"pid {', '.join(map(str, pids))} was sent SIG{name}", pids=pids)
+
+    @property
+    def is_journaled(self) -> bool:
+        return self._files is not None and self._files.get("store") is not None
+
+    async def record_sync(self, path: str | None) -> None:
+        """Make a path durable, or the whole disk for None, whether or not the node is running."""
+        if self._files is None or not self.is_journaled:
+            return
+        # A node supervisor that is starting takes the saved journal over.
+        async with self._starting:
+            running, state = self.incarnation, {"what": "sync", "path": path}
+            if not (running and await self._control.request(running, "host_fault", state=state)):
+                sync_saved(self._files["data"], self._files["store"], path)
 
     async def wait_exit(self) -> int:
         """Wait until the current incarnation exits for any reason."""

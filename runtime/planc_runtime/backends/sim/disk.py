@@ -28,6 +28,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from planc_runtime.backend_support.file_damage import SizeChange, open_writable
+from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
 from planc_runtime.backends.sim.directory_durability_model import (
     Entries,
     Entry,
@@ -51,6 +52,7 @@ from planc_runtime.backends.sim.real_filesystem import (
     tree,
 )
 from planc_runtime.interfaces.fault_rules import DiskRule
+from planc_vocabulary.rolled_back import RolledBack, matches
 
 
 @dataclass(frozen=True)
@@ -60,6 +62,9 @@ class Loss:
     names: int
     seen: int = 0
     """Number of changed files and names, plus all syncs since the simulation began."""
+    changes: Sequence[RolledBack] = ()
+    matched: bool = True
+    """False if the power cut was limited to a pattern that matches no file."""
 
 
 class Disk:
@@ -293,9 +298,17 @@ class Disk:
 
     # The following methods damage the stored data.
 
-    def lose_unsynced(self) -> Loss:
-        """Reset the data directory to the state that a power loss would leave."""
+    def lose_unsynced(self, pattern: str | None = None) -> Loss:
+        """Reset the data directory, or the files that match, to what a power loss would leave."""
         self._adopt_external()
+        unsynced, matched = self._unsynced(), True
+        kept = len(unsynced.targets)
+        if pattern is not None:
+            unsynced = unsynced.limited_to(pattern)
+            present = (os.path.relpath(path, self.root) for path, _ in tree(self.root))
+            matched = bool(unsynced.names) or any(matches(path, pattern) for path in present)
+            self._keep_all_but(unsynced)
+        kept -= len(unsynced.targets)
         losses = []
         for file, path in self._files():
             cached = content(path)
@@ -313,8 +326,36 @@ class Disk:
             file.reset()
         self._take_stamps()
         self._adopt_external()
-        seen = self.counts["syncs"] + len(losses) + names
-        return Loss(sum(map(bool, losses)), sum(losses), names, seen)
+        seen = self.counts["syncs"] + len(losses) + names + kept
+        return Loss(sum(map(bool, losses)), sum(losses), names, seen, unsynced.changes(), matched)
+
+    def _unsynced(self) -> Unsynced:
+        paths = locate(self._inodes, self.root)
+
+        def relative(inode: Inode, name: str = "") -> str:
+            return os.path.relpath(os.path.join(paths[inode], name), self.root)
+
+        return Unsynced(
+            [
+                Name(entry, relative(*entry), each.durable, each.now)
+                for entry, each in self._entries.pending.items()
+                if entry[0] in paths
+            ],
+            {file: relative(file) for file, path in self._files() if content(path) != file.durable},
+        )
+
+    def _keep_all_but(self, lost: Unsynced) -> None:
+        """Make every other change durable, as if the kernel had written it back in time."""
+        entries, targets = lost.entries, lost.targets
+        pending = self._entries.pending
+        # The entries of a removed folder return only if the folder does.
+        removed = {each.durable for entry, each in pending.items() if entry in entries}
+        for entry in [each for each in pending if each not in entries and each[0] not in removed]:
+            del pending[entry]
+        for file, path in self._files():
+            if file not in targets:
+                file.durable[:] = content(path)
+                file.reset()
 
     def flip_bits(self, glob: str, count: int, draw: random.Random) -> list[tuple[str, int]]:
         """Flip bits in both the page cache and the medium. Returns (relative name, bit) pairs."""

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.unsynced_changes import with_changes
 from planc_runtime.backends.sim.disk import Disk
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle, impair_links, skipped_fault
 from planc_runtime.backends.sim.host import Host
@@ -162,12 +163,18 @@ class FaultMixin:
 
     async def lose_unsynced(self, node: str) -> Evidence:
         """Simulate a power loss on a host whose node is down; see `HasDisks`."""
+        return await self.lose_unsynced_in(node, None)
+
+    async def flush_disk(self, node: str) -> None:
+        self._known(node).host.disk.sync_all()
+
+    async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
         target = self._known(node)
         if target.running is not None:
             return skipped(
                 f"{node} is running; only a node that is down can lose its unsynced writes"
             )
-        lost = target.host.disk.lose_unsynced()
+        lost = target.host.disk.lose_unsynced(pattern)
         if target.host.disk.unmodelled and self.loop.behaviour.strict_files:
             reasons = "; ".join(target.host.disk.unmodelled[:_MAX_SHOWN])
             refusal = NotSupported(
@@ -185,6 +192,7 @@ class FaultMixin:
             names=lost.names,
         )
         cut = _qualify_evidence(target.host.disk, cut)
+        cut = with_changes(cut, node, lost.changes, matched=lost.matched)
         return replace(cut, effect=fault_effect_reports.power_cut_effect(node, lost.seen))
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:

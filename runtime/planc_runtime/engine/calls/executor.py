@@ -34,7 +34,7 @@ from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number, render_argv
 from planc_runtime.engine.nodes.topology import TESTER, Topology
-from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
+from planc_runtime.engine.probes.node_commands import FLUSH, NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -278,7 +278,8 @@ class CallExecutor:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
-        if traits_of(self._topology.world.name).simulated:
+        is_flush = on is not None and isinstance(text, str) and text == FLUSH[0]
+        if traits_of(self._topology.world.name).simulated and not is_flush:
             raise NotSupported(
                 self._topology.world.name,
                 "run programs",

@@ -7,9 +7,8 @@ import signal
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_runtime.checkers.log_exception_parser import fatal_exception
 from planc_runtime.checkers.log_traceback_parser import exception_name
-from planc_runtime.engine.nodes.log_tail import last_lines
+from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -17,12 +16,13 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.external_nodes import ExitCause, ExternalNode
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
+from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.faults import FAULTS
 
 GRACE_PERIOD = 2.0
 """Seconds after a fault is healed in which it may still explain an exit."""
-_TRACEBACK_LINES = 2_000
-"""The number of lines that are searched. Cancelled tasks can log many after the cause."""
+_SYMPTOM_LINES = 15
+"""The lines in which an exception names the symptom. Saved findings depend on this number."""
 PROBE_GRACE_PERIOD = 45.0
 """The same for a liveness probe: its default period, and the default time to shut down."""
 _SIGNALS = {each.value: each.name for each in signal.Signals}
@@ -44,6 +44,19 @@ class NodeExit:
     """True if the node's restart policy starts it again."""
     symptom: str = ""
     """The name of the signal or the exception that ended it, if that is known."""
+    status: int | None = None
+    reason: str = ""
+    """The exception that ended it, or else its last message."""
+
+    def summary(self) -> ExitSummary:
+        return ExitSummary(
+            node=self.node,
+            at=self.at,
+            status=self.status,
+            cause=self.cause,
+            reason=self.reason,
+            last_lines=list(self.last),
+        )
 
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
@@ -83,22 +96,30 @@ class UnexpectedExits:
             description += "; a program that runs to completion needs the setting `job`"
         log = node.save_log()
         status = node.node.exit_status
-        if raised := self._fatal_exception(log) if status else "":
+        end = self._read_end(log)
+        raised = end.exception if status else ""
+        if raised:
             description += f": {raised}"
-        last, now = tuple(last_lines(log)), self._world.now()
-        symptom = _SIGNALS.get(-(status or 0)) or exception_name([raised]) or exception_name(last)
+        elif status and end.message:
+            description += f"; its last message: {end.message}"
+        symptom = (
+            _SIGNALS.get(-(status or 0))
+            or exception_name([raised])
+            or exception_name(last_lines(log, _SYMPTOM_LINES))
+        )
         self.all.append(
             NodeExit(
-                node.machine, description, cause, str(log), last, now, node.restarting, symptom
+                node.machine, description, cause, str(log), end.lines or tuple(excerpt(log)),
+                self._world.now(), node.restarting, symptom, status, raised or end.message,
             )
-        )
+        )  # fmt: skip
 
-    def _fatal_exception(self, log: Path) -> str:
-        """Describe the exception that ended a node, ignoring output before its previous exit."""
-        lines = last_lines(log, _TRACEBACK_LINES, start=self._explained.get(log, 0))
+    def _read_end(self, log: Path) -> LogEnd:
+        """Read the end of a node's log, ignoring the output before its previous exit."""
+        end = read_end(log, self._config.root, self._explained.get(log, 0))
         with contextlib.suppress(OSError):
             self._explained[log] = log.stat().st_size
-        return fatal_exception(lines, self._config.root)
+        return end
 
     def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""

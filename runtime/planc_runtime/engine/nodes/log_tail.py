@@ -4,9 +4,17 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
+from typing import NamedTuple
 
-TAIL = 15
-"""The number of lines that are shown."""
+from planc_runtime.checkers.log_backtraces import last_message, shorten_backtraces
+from planc_runtime.checkers.log_exception_parser import fatal_exception
+
+TAIL = 11
+"""The number of lines that are shown. With their heading, they fit the terminal's evidence."""
+_SEARCHED_LINES = 50_000
+"""Go can print thousands of goroutines after the reason for an exit."""
+_MAX_BYTES = 8 << 20
+_MAX_REASON = 300
 _LINE = 4096
 """The number of bytes that are read per line."""
 
@@ -16,8 +24,34 @@ def last_lines(log: Path, count: int = TAIL, start: int = 0) -> list[str]:
     try:
         with log.open("rb") as file:
             size = file.seek(0, os.SEEK_END)
-            file.seek(max(start if start <= size else 0, size - count * _LINE))
-            content = file.read(count * _LINE)
+            length = min(count * _LINE, _MAX_BYTES)
+            file.seek(max(start if start <= size else 0, size - length))
+            content = file.read(length)
     except OSError:
         return []
     return content.decode("utf-8", errors="replace").splitlines()[-count:]
+
+
+class LogEnd(NamedTuple):
+    """What the end of a log says about an exit."""
+
+    exception: str
+    """The uncaught exception or panic, with its location, or "" if there is none."""
+    message: str
+    """The last line that is no part of a backtrace."""
+    lines: tuple[str, ...]
+    """The last lines, with backtraces shortened."""
+
+
+def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
+    """Read the end of a log after an offset. Locations are relative to the project's `root`."""
+    lines = last_lines(log, _SEARCHED_LINES, start)
+    message = last_message(lines)
+    if len(message) > _MAX_REASON:
+        message = f"{message[:_MAX_REASON]}…"
+    return LogEnd(fatal_exception(lines, root), message, tuple(shorten_backtraces(lines)[-TAIL:]))
+
+
+def excerpt(log: Path) -> list[str]:
+    """Return the last lines of a log, with backtraces shortened."""
+    return shorten_backtraces(last_lines(log, _SEARCHED_LINES))[-TAIL:]

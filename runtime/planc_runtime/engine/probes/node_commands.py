@@ -18,10 +18,14 @@ from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
-from planc_runtime.interfaces.backend import CanExec, HostCommand, World
+from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
 from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
 from planc_runtime.plan.requests import Command
 
+FLUSH = ("sync",)
+"""The command that planc performs itself. It then works on `sim` and in an image that lacks the
+program, and does not wait for every disk of this host.
+"""
 _MAX_OUTPUT = 1 << 20
 """The maximum number of bytes that are kept of each output stream."""
 _numbers = itertools.count(1)
@@ -50,6 +54,9 @@ class NodeCommands:
         Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
         """
         world = self.world
+        if argv == FLUSH and isinstance(world, ControlsWriteBack):
+            await world.flush_disk(node.machine)
+            return {"exit": 0, "output": "", "errors": ""}
         program = (self._program(node, argv[0]), *argv[1:])
         if node.launch is None:
             return await run_locally(program)

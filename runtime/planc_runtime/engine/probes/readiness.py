@@ -8,10 +8,9 @@ import re
 import shlex
 from dataclasses import dataclass, field
 
-from planc_runtime.checkers.log_exception_parser import fatal_exception
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
-from planc_runtime.engine.nodes.log_tail import last_lines
+from planc_runtime.engine.nodes.log_tail import excerpt, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
 from planc_runtime.engine.nodes.template_rendering import number, render_template
@@ -46,8 +45,6 @@ _MIN_EXEC_PAUSE, _MAX_EXEC_PAUSE = 0.125, 1.0
 _EXEC_SECONDS = 5.0
 """The allowance for starting a health check on a busy host."""
 _FIRST_PORT_SECONDS = 5.0
-_MAX_TRACEBACK_LINES = 400
-"""The maximum number of log lines that a traceback may span."""
 
 
 class NotReady(Exception):
@@ -148,7 +145,7 @@ class Readiness:
 
     def _fatal_exception(self, node: ClusterNode) -> str:
         """Return the exception that ended a node, with its location in user code."""
-        return fatal_exception(last_lines(node.save_log(), _MAX_TRACEBACK_LINES), self.config.root)
+        return read_end(node.save_log(), self.config.root).exception
 
     def _wrong_address(self, node: ClusterNode, request: object) -> str:
         """Describe a mismatch between the probed address and the node's listening addresses."""
@@ -276,7 +273,7 @@ def _describe_exit(status: int) -> str:
 def log_tail(node: ClusterNode) -> str:
     """Return the path of a node's log and its last lines."""
     log = node.save_log()
-    lines = last_lines(log)
+    lines = excerpt(log)
     shown = "".join(f"\n    {line}" for line in lines)
     return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", which is empty")
 

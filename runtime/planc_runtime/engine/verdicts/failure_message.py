@@ -52,6 +52,7 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
     for fault in missed:
         yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
+    yield from summary.describe_rollbacks()
     yield ""
     yield f"scenario: {summary.title} ({summary.line})"
     planted = f", with {summary.planted} planted" if summary.planted else ""

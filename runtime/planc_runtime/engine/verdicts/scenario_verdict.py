@@ -374,6 +374,7 @@ class ScenarioOutcome:
         summary = self.recorder.summary
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]
+        summary.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))

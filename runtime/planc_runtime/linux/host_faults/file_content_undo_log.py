@@ -124,6 +124,21 @@ class UnsyncedContents:
                 after.missing(page * PAGE, (page + 1) * PAGE)
                 os.pwrite(store, data.ljust(PAGE, b"\0"), page * PAGE)
 
+    def differs(self, inode: int, file: str) -> bool:
+        """Return whether a rollback would change a file. A mapped file is saved in any case."""
+        before = self.changed[inode]
+        pieces = (
+            (start, min(_CHUNK, high - start))
+            for low, high in before.saved
+            for start in range(low, high, _CHUNK)
+        )
+        try:
+            return os.stat(file).st_size != before.size or any(
+                _read(file, *piece) != _read(self.saved(inode), *piece) for piece in pieces
+            )
+        except PermissionError:
+            return True
+
     def forget(self, inode: int) -> None:
         if self.changed.pop(inode, None) is not None:
             with contextlib.suppress(FileNotFoundError):

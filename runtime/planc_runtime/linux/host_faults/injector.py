@@ -15,7 +15,8 @@ import selectors
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from planc_runtime.linux.host_faults import rlimits
+from planc_runtime.linux.host_faults import command_syncs, rlimits
+from planc_runtime.linux.host_faults.command_syncs import RecordSync
 from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
 from planc_runtime.linux.host_faults.fsync_faults import SyncHandler
 from planc_runtime.linux.host_faults.rlimit_failure_counter import RlimitHitCounter
@@ -82,6 +83,11 @@ class HostFaultInjector:
             self._apply_disk(self._first_disk)
         self._selector.register(self._broker, selectors.EVENT_READ)
 
+    def report_syncs(self, record: RecordSync) -> None:
+        """Report the syncs of a command on a node. Call this after `watch`."""
+        assert self._broker is not None
+        command_syncs.report_syncs(self._broker, record)
+
     def use_proxy(self, prefix: str, address: str) -> None:
         """Route the node's connections through the proxy of an address range."""
         assert self._broker is not None
@@ -122,6 +128,7 @@ class HostFaultInjector:
             "disk": self._apply_disk,
             "files": self._apply_files,
             "memory": self._apply_memory,
+            "sync": self._apply_sync,
             "cpu": lambda state: dict(self._throttle.set(state["share"])),
             "account": lambda state: dict(self._throttle.account()),
         }
@@ -170,6 +177,16 @@ class HostFaultInjector:
             if self._writes is not None and self._free_space is not None:
                 self._writes.full = self._free_space.full = state["full"]
         return {}
+
+    def _apply_sync(self, state: State) -> State:
+        for journal in self._journals:
+            journal.synced_by_command(state["path"])
+        return {}
+
+    @property
+    def stores(self) -> set[str]:
+        """The directories of the journals that this injector has open."""
+        return {str(journal.store) for journal in self._journals}
 
     def _apply_files(self, state: State) -> State:
         if self._rlimit_hits is not None:

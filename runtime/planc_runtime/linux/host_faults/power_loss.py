@@ -6,13 +6,15 @@ import contextlib
 import os
 import shutil
 import stat
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
 from planc_runtime.linux.host_faults.directory_undo_log import Entry, Identity, UnsyncedNames
 from planc_runtime.linux.host_faults.file_content_undo_log import DurableState, copy
 from planc_runtime.linux.host_faults.write_journal import Journal, files_below, journal_path
+from planc_vocabulary.rolled_back import RolledBack, matches
 
 
 class Loss(NamedTuple):
@@ -24,17 +26,29 @@ class Loss(NamedTuple):
     """The number of changes and syncs that were intercepted since the host started."""
     unseen: list[str]
     """Untracked writes, which make the result uncertain."""
+    changes: Sequence[RolledBack] = ()
+    matched: bool = True
+    """False if the power cut was limited to a pattern that matches no file."""
 
 
-def roll_back(data: Path, store: Path) -> Loss | None:
-    """Roll back unsynced changes and reset the journal. Return None if there is no journal."""
+def roll_back(data: Path, store: Path, pattern: str | None = None, mount: str = "") -> Loss | None:
+    """Roll back unsynced changes and reset the journal. Return None if there is no journal.
+
+    `pattern` selects the files that lose their changes. `mount` is the mount point of a volume.
+    """
     if not journal_path(store).exists():
         return None
     # The node may use a symbolic link to its directory, but the journal has resolved paths.
     data = data.resolve()
     journal = Journal.open(str(data), str(store))
+    restorer = _NameRestorer(journal)
+    unsynced, matched = Unsynced(restorer.differences(), _written(journal)), True
+    if pattern is not None:
+        unsynced = unsynced.limited_to(pattern, mount)
+        matched = bool(unsynced.names) or _has_match(data, pattern, mount)
+        _keep_all_but(journal, unsynced)
     files, lost = _count(journal)
-    names = _NameRestorer(journal).restore()
+    names = restorer.restore()
     inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
     for inode, before in journal.contents.changed.items():
         if inode in inodes:
@@ -44,19 +58,25 @@ def roll_back(data: Path, store: Path) -> Loss | None:
     fresh = Journal.open(str(data), str(store))
     fresh.seen = journal.seen
     fresh.save()
-    return Loss(files, lost, names, journal.seen, journal.unseen)
+    return Loss(files, lost, names, journal.seen, journal.unseen, unsynced.changes(mount), matched)
 
 
-def roll_back_all(stores: Mapping[Path, Path], in_use: Sequence[Path]) -> Loss | None:
+def roll_back_all(
+    stores: Mapping[Path, Path],
+    in_use: Sequence[Path],
+    pattern: str | None = None,
+    mounts: Mapping[Path, str] | None = None,
+) -> Loss | None:
     """Roll back several directories, each with its store. Return None if a journal is missing.
 
     A directory that overlaps one of `in_use` stays as it is, and its unsynced changes are reported
-    as untracked.
+    as untracked. `mounts` has the mount points of the directories that are volumes.
     """
-    total = Loss(0, 0, 0, 0, [])
+    total = Loss(0, 0, 0, 0, [], matched=pattern is None)
     for data, store in stores.items():
         shared = any(data.is_relative_to(other) or other.is_relative_to(data) for other in in_use)
-        loss = _leave(data, store) if shared else roll_back(data, store)
+        mount = (mounts or {}).get(data, "")
+        loss = _leave(data, store) if shared else roll_back(data, store, pattern, mount)
         if loss is None:
             return None
         total = Loss(
@@ -65,6 +85,8 @@ def roll_back_all(stores: Mapping[Path, Path], in_use: Sequence[Path]) -> Loss |
             total.names + loss.names,
             total.seen + loss.seen,
             list(dict.fromkeys([*total.unseen, *loss.unseen])),
+            [*total.changes, *loss.changes],
+            total.matched or loss.matched,
         )
     return total if stores else None
 
@@ -77,7 +99,35 @@ def _leave(data: Path, store: Path) -> Loss | None:
     unsynced = _count(journal)[0] or journal.names.durable
     shutil.rmtree(store)
     Journal.open(str(data), str(store)).save()
-    return Loss(0, 0, 0, 0, ["writes to a volume that a running node shares"] if unsynced else [])
+    unseen = ["writes to a volume that a running node shares"] if unsynced else []
+    return Loss(0, 0, 0, 0, unseen, matched=False)
+
+
+def _written(journal: Journal) -> dict[Hashable, str]:
+    """Return the relative path of each file whose contents differ from the durable ones."""
+    paths = {os.lstat(path).st_ino: path for path in sorted(journal.changed_files())}
+    return {
+        inode: os.path.relpath(path, journal.data)
+        for inode, path in paths.items()
+        if journal.contents.differs(inode, path)
+    }
+
+
+def _has_match(data: Path, pattern: str, mount: str) -> bool:
+    paths = (path.relative_to(data).as_posix() for path in data.rglob("*"))
+    return any(matches(path, pattern) or matches(f"{mount}/{path}", pattern) for path in paths)
+
+
+def _keep_all_but(journal: Journal, lost: Unsynced) -> None:
+    """Make every other change durable, as if the kernel had written it back in time."""
+    entries, targets, durable = lost.entries, lost.targets, journal.names.durable
+    # The entries of a removed directory return only if the directory does.
+    returning = {name.durable for name in lost.names}
+    for entry in [each for each in durable if each not in entries and -each[0] not in returning]:
+        del durable[entry]
+    present = {os.lstat(path).st_ino for path in journal.changed_files()}
+    for inode in present - targets:
+        journal.contents.forget(inode)
 
 
 def _count(journal: Journal) -> tuple[int, int]:
@@ -114,6 +164,15 @@ class _NameRestorer:
         self._staging.mkdir()
         self._folder_paths: dict[int, str] = {}
         """The current path of each directory, by number."""
+
+    def differences(self) -> list[Name]:
+        """Return the entries of existing directories that are not durable."""
+        self._index_folders()
+        return [
+            Name(entry, os.path.relpath(path, self._data), durable, now)
+            for entry, durable in self._names.durable.items()
+            if (path := self._path(entry)) is not None and (now := self._at(entry)) != durable
+        ]
 
     def restore(self) -> int:
         """Restore the durable entries and return how many differed."""

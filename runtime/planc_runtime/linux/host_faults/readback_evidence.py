@@ -8,6 +8,7 @@ from collections import Counter
 from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports
+from planc_runtime.backend_support.unsynced_changes import with_changes
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -77,8 +78,10 @@ def power_cut(name: str, loss: Loss | None) -> Evidence:
     )
     data = {"files": loss.files, "bytes": loss.bytes, "names": loss.names}
     if loss.unseen:
-        return indeterminate(f"{text}; unseen: {', '.join(loss.unseen)}", **data)
-    return installed(text, **data) if loss.seen else indeterminate(text, **data)
+        cut = indeterminate(f"{text}; unseen: {', '.join(loss.unseen)}", **data)
+    else:
+        cut = installed(text, **data) if loss.seen else indeterminate(text, **data)
+    return with_changes(cut, name, loss.changes, matched=loss.matched)
 
 
 def limit_applied(name: str, state: State, reply: State | None) -> Evidence:

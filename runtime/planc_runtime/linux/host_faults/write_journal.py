@@ -11,6 +11,7 @@ supervisor or by `power_loss`.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import stat
@@ -128,11 +129,23 @@ class Journal:
 
     def synced(self) -> None:
         """Record a sync of the whole file system."""
+        self.notice_new_files()
         self.names.synced()
-        for file_stat in map(os.lstat, self.changed_files()):
-            self.contents.synced(file_stat.st_ino, file_stat.st_size)
-        if self._mapped:
-            self.record_untracked("changed through memory after a sync of the whole disk")
+        for path in self.changed_files():
+            self.synced_file(path, path)
+
+    def synced_by_command(self, path: str | None) -> None:
+        """Record a sync by a process that is not intercepted otherwise, such as that of `exec`.
+
+        `path` is the resolved path of a file or directory, or None for the whole file system.
+        """
+        if path is None:
+            self.synced()
+        elif self.holds(f"{path}/"):
+            self.notice_new_files()
+            # The node may have removed the file since.
+            with contextlib.suppress(FileNotFoundError):
+                self.synced_file(path, path)
 
     def save(self) -> None:
         self.notice_new_files()
@@ -164,6 +177,16 @@ class Journal:
         self.names.folders = dict(state["folders"])
         self.names.numbers = state["numbers"]
         self.unseen, self.seen = state["unseen"], state["seen"]
+
+
+def sync_saved(data: str, store: str, path: str | None) -> None:
+    """Record the sync of a command in the journal of a node that is down, if it has one."""
+    if journal_path(Path(store)).exists():
+        journal = Journal.open(data, store)
+        try:
+            journal.synced_by_command(path)
+        finally:
+            journal.save()
 
 
 def files_below(root: Path) -> Iterator[str]:

@@ -69,6 +69,8 @@ class Incarnation:
     done: asyncio.Future[int]
     """The status of the main process, which other processes may outlive."""
     replies: dict[int, asyncio.Future[Message | None]] = field(default_factory=dict)
+    syncs: asyncio.Queue[str | None] = field(default_factory=asyncio.Queue)
+    """The paths that a command syncs, or None for all. It waits for a `synced` for each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,8 +155,8 @@ class SupervisorClient:
 
         `files` selects the calls to intercept (see `HostFaultInjector.watch`), and `proxy`
         configures the proxy, if any (see `HostFaultInjector.use_proxy`). Standard error goes to
-        `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are not
-        intercepted.
+        `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are
+        intercepted only if `files` has "command_syncs".
 
         Raises CannotRun with the failed step if the exec does not succeed.
         """
@@ -279,6 +281,8 @@ class SupervisorClient:
                 incarnation.started.set_exception(CannotRun(message["reason"]))
             case "done":
                 incarnation.done.set_result(message["status"])
+            case "sync":
+                incarnation.syncs.put_nowait(message["path"])
             case "exit":
                 self._end(
                     incarnation,

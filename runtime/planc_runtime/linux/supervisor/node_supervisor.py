@@ -16,6 +16,8 @@ import selectors
 import signal
 import socket
 import time
+from collections import deque
+from collections.abc import Callable
 
 from planc_runtime.linux.host_faults.injector import HostFaultInjector
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
@@ -51,6 +53,7 @@ class NodeSupervisor:
         self._forced = False
         self._is_paused = False
         self._next_check = 0.0
+        self._held_syncs: deque[Callable[[], object]] = deque()
 
     def run(self, start: Message) -> None:
         libc.become_subreaper()
@@ -114,10 +117,17 @@ class NodeSupervisor:
             return False
         if listener is not None:
             self._injector.watch(listener, start.get("files"))
+            if "command_syncs" in (start.get("files") or {}):
+                self._injector.report_syncs(self._report_sync)
             if start.get("proxy") is not None:
                 self._injector.use_proxy(**start["proxy"])
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
+
+    def _report_sync(self, path: str | None, resume: Callable[[], object]) -> None:
+        """Hold a command's sync until the test process has passed it on to the node's journal."""
+        self._held_syncs.append(resume)
+        self._send_message(event="sync", path=path)
 
     def _receive(self) -> bool:
         """Handle pending requests. If the supervisor is gone, kill everything and return False."""
@@ -144,6 +154,8 @@ class NodeSupervisor:
                 self._send_message(reply=message["id"], pids=self._send(message["signal"]))
             case "host_fault":
                 self._send_message(reply=message["id"], **self._injector.apply(message["state"]))
+            case "synced":
+                self._held_syncs.popleft()()
             case "pause":
                 self._is_paused = True
                 self._injector.paused(True)

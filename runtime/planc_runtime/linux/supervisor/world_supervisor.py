@@ -111,7 +111,9 @@ class Supervisor:
         if pid == 0:
             watches = "slow_disk" in self._probe_result.capabilities
             message["listen"] = watches and (
-                not message["auxiliary"] or message["proxy"] is not None
+                not message["auxiliary"]
+                or message["proxy"] is not None
+                or message["files"] is not None
             )
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()

@@ -77,6 +77,8 @@ NAMES = (
     SyscallRule("mkdirat"),
 )
 SYNC = SyscallRule("sync")
+COMMAND_SYNCS = (SyscallRule("fsync"), SyscallRule("fdatasync"), SyscallRule("syncfs"), SYNC)
+"""The calls by which a command on a node makes the node's writes durable."""
 FREE_SPACE = (SyscallRule("statfs"), SyscallRule("fstatfs"))
 """Calls that query free space."""
 FILES = (*WRITES, *NAMES, SYNC, *FREE_SPACE)
@@ -153,6 +155,7 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     requested = what or {}
     return (
         *(FILES if "data" in requested else ()),
+        *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(DESCRIPTORS if "exhaust_files" in requested else ()),
         *(MEMORY if "limit_memory" in requested else ()),
     )

@@ -122,6 +122,26 @@ scenario "a power cut loses exactly the unsynced write" {
   lose unsynced writes of cache for 100ms
   eventually within 60s call kv.fetch() on cache has value == "synced"
 }
+scenario "a command's sync, a flush and a pattern decide what a power cut loses" {
+  exec "redis-cli config set appendfsync no" on cache
+  call kv.put("synced by a command") on cache
+  exec "sync -f /data" on cache
+  call kv.put("unsynced") on cache
+  lose unsynced writes in "/data/*.aof" of cache for 100ms
+  eventually within 60s call kv.fetch() on cache has value == "synced by a command"
+  exec "redis-cli config set appendfsync no" on cache
+  call kv.put("flushed") on cache
+  exec "sync" on cache
+  lose unsynced writes of cache for 100ms
+  eventually within 60s call kv.fetch() on cache has value == "flushed"
+  exec "redis-cli config set appendfsync no" on cache
+  call kv.put("synced while down") on cache
+  crash cache
+  exec "sync -f /data" on cache
+  lose unsynced writes of cache
+  start cache
+  eventually within 60s call kv.fetch() on cache has value == "synced while down"
+}
 scenario "a crash alone loses nothing" {
   exec "redis-cli config set appendfsync no" on cache
   call kv.put("unsynced") on cache

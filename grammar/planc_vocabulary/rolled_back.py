@@ -1,0 +1,58 @@
+"""The changes that a power cut rolls back, and the patterns that limit it to some of them."""
+
+from __future__ import annotations
+
+import fnmatch
+import glob
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+_MAX_LISTED = 6
+
+
+class FileChange(StrEnum):
+    WRITTEN = "written"
+    """The contents or the size changed."""
+    CREATED = "created"
+    REMOVED = "removed"
+    RENAMED = "renamed"
+    REPLACED = "replaced"
+    """A new file took the name of another one, usually by a rename from a temporary name."""
+
+
+@dataclass(frozen=True, slots=True)
+class RolledBack:
+    """One change that no sync had made durable."""
+
+    path: str
+    """The name before the power cut: relative to the data directory, or absolute in a volume."""
+    change: FileChange
+    source: str = ""
+    """The earlier name, for a rename."""
+    node: str = ""
+
+    def __str__(self) -> str:
+        return {
+            FileChange.WRITTEN: f"the writes to {self.path}",
+            FileChange.CREATED: f"the creation of {self.path}",
+            FileChange.REMOVED: f"the removal of {self.path}",
+            FileChange.RENAMED: f"the rename of {self.source} to {self.path}",
+            FileChange.REPLACED: f"the replacement of {self.path} by a new file",
+        }[self.change]
+
+
+def describe_changes(changes: Sequence[RolledBack]) -> str:
+    """List the first changes in words."""
+    more = f", and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
+    return ", ".join(map(str, changes[:_MAX_LISTED])) + more if changes else "nothing"
+
+
+def matches(path: str, pattern: str) -> bool:
+    """Return whether a path matches one of the globs that `|` separates in a pattern."""
+    return any(fnmatch.fnmatchcase(path, each) for each in pattern.split("|"))
+
+
+def pattern_for(paths: Iterable[str]) -> str:
+    """Return the pattern that limits a power cut to some paths."""
+    return "|".join(glob.escape(path).replace("|", "?") for path in sorted(set(paths)))
