@@ -8,6 +8,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+FLUSH = "sync"
+"""The command that planc performs itself. It then works on `sim` and in an image that lacks the
+program, and does not wait for every disk of the host.
+"""
 _MAX_LISTED = 6
 
 

@@ -27,6 +27,7 @@ from planc_vocabulary import bundled_libraries, program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.protocols import get_protocol
+from planc_vocabulary.rolled_back import FLUSH
 
 _RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
@@ -171,6 +172,8 @@ class Prerequisites:
                 case m.Measure() | m.Apply() if _measures_memory(part):
                     message = "`sim` cannot measure the memory of a node: all share one process"
                     yield part.span, message, "run it `--on local`"
+                case m.ExecCall(command=m.Constant(value=text), on=on) if on and text == FLUSH:
+                    continue
                 case m.ExecCall():
                     yield part.span, "`sim` cannot run a program", "run it `--on local`"
 

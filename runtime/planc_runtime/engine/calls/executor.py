@@ -34,7 +34,7 @@ from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number, render_argv
 from planc_runtime.engine.nodes.topology import TESTER, Topology
-from planc_runtime.engine.probes.node_commands import FLUSH, NodeCommands, run_locally
+from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -49,6 +49,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.rolled_back import FLUSH
 
 T = TypeVar("T")
 
@@ -278,7 +279,7 @@ class CallExecutor:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
-        is_flush = on is not None and isinstance(text, str) and text == FLUSH[0]
+        is_flush = on is not None and isinstance(text, str) and text == FLUSH
         if traits_of(self._topology.world.name).simulated and not is_flush:
             raise NotSupported(
                 self._topology.world.name,

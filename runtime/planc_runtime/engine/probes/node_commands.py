@@ -21,11 +21,8 @@ from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
 from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
 from planc_runtime.plan.requests import Command
+from planc_vocabulary.rolled_back import FLUSH
 
-FLUSH = ("sync",)
-"""The command that planc performs itself. It then works on `sim` and in an image that lacks the
-program, and does not wait for every disk of this host.
-"""
 _MAX_OUTPUT = 1 << 20
 """The maximum number of bytes that are kept of each output stream."""
 _numbers = itertools.count(1)
@@ -54,7 +51,7 @@ class NodeCommands:
         Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
         """
         world = self.world
-        if argv == FLUSH and isinstance(world, ControlsWriteBack):
+        if argv == (FLUSH,) and isinstance(world, ControlsWriteBack):
             await world.flush_disk(node.machine)
             return {"exit": 0, "output": "", "errors": ""}
         program = (self._program(node, argv[0]), *argv[1:])

@@ -198,7 +198,7 @@ scenario "a fault without an effect" {
   fill disk of cache for 200ms
 }
 """
-EXPECTED = [*["passed"] * 7, "inconclusive"]
+EXPECTED = [*["passed"] * 8, "inconclusive"]
 
 
 def faults_project(root: Path, *, init: bool = True) -> Path:
