@@ -82,6 +82,11 @@ PROTOCOLS: dict[str, Protocol] = {
     )
 }  # fmt: skip
 
+PROGRAM = Protocol(
+    "exec", "only a signature; the program implements it", "read(k)", ("",), (), answers=False
+)
+"""A client over exec that names one long-lived program instead of a command for each operation."""
+
 REQUEST_FORMS = {
     form: name for name, row in reversed(PROTOCOLS.items()) for form in row.actions if form
 }
@@ -97,5 +102,8 @@ def plugin_protocol(name: str) -> Protocol:
     )
 
 
-def get_protocol(name: str) -> Protocol:
+def get_protocol(name: str, program: object = None) -> Protocol:
+    """Return the definition of a protocol. `program` is the long-lived program of a client."""
+    if name == PROGRAM.name and program is not None:
+        return PROGRAM
     return PROTOCOLS.get(name) or plugin_protocol(name)

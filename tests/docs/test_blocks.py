@@ -15,7 +15,7 @@ from support.documents.page_runner import PageRunner, missing
 MOST_NOT_RUN = 20
 """Limit on the blocks that no test runs. Each of them must give its reason."""
 
-IN_STORIES = {"console", "go", "text"}
+IN_STORIES = {"console", "go", "javascript", "text"}
 """Languages that run only as steps of a page. All others also run by themselves."""
 
 BLOCKS = [block for blocks in pages().values() for block in blocks]

@@ -59,7 +59,9 @@ def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
         case m.ClientCall():
             client = calls.resolver.names.model(resolved.client.key)
             protocol_fields = (
-                get_protocol(client.over).answer if isinstance(client, m.Client) else ()
+                get_protocol(client.over, client.program).answer
+                if isinstance(client, m.Client)
+                else ()
             )
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *protocol_fields)

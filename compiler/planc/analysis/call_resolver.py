@@ -80,7 +80,10 @@ class CallResolver:
     def returns_nothing(self, call: m.ClientCall) -> bool:
         """Return whether an operation has no return value. Python clients may always return one."""
         client = self.resolver.names.model(call.client.key)
-        if not isinstance(client, m.Client) or not get_protocol(client.over).answers:
+        if (
+            not isinstance(client, m.Client)
+            or not get_protocol(client.over, client.program).answers
+        ):
             return False
         operation = client.operation(call.operation)
         return (

@@ -26,7 +26,7 @@ from planc.analysis.tls_settings_resolver import client_tls, tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import OUTCOME_WORDS, ROUTES
 from planc.vocabulary.plugins import plugin_names
-from planc_vocabulary.protocols import GROUP, HTTP_PROTOCOLS, PROTOCOLS, get_protocol
+from planc_vocabulary.protocols import GROUP, HTTP_PROTOCOLS, PROGRAM, PROTOCOLS, get_protocol
 
 _TARGET_NODE_FIELDS = ("name", "ip", "ip6", "port")
 _TARGET_NODE_LOCALS = {
@@ -58,7 +58,7 @@ class _ClientResolver:
         self.unknown_protocol = (
             node.protocol not in PROTOCOLS and node.protocol not in plugin_names(GROUP)
         )
-        self.protocol = get_protocol(node.protocol)
+        self.protocol = get_protocol(node.protocol, node.reference)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.unknown_protocol)
 
     def model(self) -> m.Client:
@@ -77,6 +77,7 @@ class _ClientResolver:
             over=node.protocol,
             port=node.port.id if node.port else None,
             python=self.python(),
+            program=self.program(),
             operations=operations,
             fail_on=fail,
             unknown_on=unknown,
@@ -157,7 +158,7 @@ class _ClientResolver:
                 "a client over Python must name its class",
                 'write `over python "module:Class"`',
             )
-        if reference is None or self.node.protocol == "grpc":
+        if reference is None or self.node.protocol in ("grpc", "exec"):
             return None
         class_reference = self.body.python(reference, "the class of a client")
         if (
@@ -167,6 +168,25 @@ class _ClientResolver:
         ):
             self.resolver.modules.check(class_reference, reference.span)
         return class_reference
+
+    def program(self) -> m.ExecCall | None:
+        """Resolve the long-lived program of a client over exec."""
+        command = self.node.reference
+        if self.protocol is not PROGRAM or command is None:
+            return None
+        for line in self.body.every(n.Operation):
+            options = (line.returns, line.fails_when, line.unknown_when)
+            for option in () if line.action else filter(None, options):
+                self.problems.report(
+                    "foreign-setting",
+                    option.span,
+                    f"the client's program decides the outcome and the value of `{line.name.id}`",
+                    help="remove the clause, and let the program answer accordingly",
+                )
+        return self.calls.exec(n.ExecCall(command.span, command), self.command_scope())
+
+    def command_scope(self) -> Scope:
+        return self.scope.inner({**_TARGET_NODE_LOCALS, **tls_words(self.symbol.file)})
 
     # --- operations -----------------------------------------------------------------------------
 
@@ -198,9 +218,7 @@ class _ClientResolver:
         names = {each.id: Local("parameter", "any", each.span) for each in line.parameters}
         scope = self.scope.inner(names)
         if self.node.protocol == "exec":
-            scope = self.scope.inner({**_TARGET_NODE_LOCALS, **tls_words(self.symbol.file)}).inner(
-                names
-            )
+            scope = self.command_scope().inner(names)
         action: m.Action | m.Flow | None
         if isinstance(line.action, n.Flow):
             action, response_scope = flow(self.body, self.protocol, line.action, scope)
@@ -297,7 +315,9 @@ class _ClientResolver:
                 "foreign-setting",
                 node.span,
                 f"a client over {self.node.protocol} has no response for `absent when` to test",
-                help="return None from its method for a key that does not exist",
+                help="let the program answer null for a key that does not exist"
+                if self.protocol is PROGRAM
+                else "return None from its method for a key that does not exist",
             )
             return None
         return self.when(node, self.response_scope(self.scope))

@@ -153,7 +153,9 @@ class CrossServiceResolver:
     ) -> None:
         """Report a use of `result` if the operation has no `returns`."""
         client = self.resolver.names.model(selection.client.key)
-        declares_result = isinstance(client, m.Client) and get_protocol(client.over).answers
+        declares_result = (
+            isinstance(client, m.Client) and get_protocol(client.over, client.program).answers
+        )
         uses_result = RESULT in _words(part) and RESULT not in operation.parameters
         if uses_result and declares_result and operation.returns is None:
             self.problems.report(

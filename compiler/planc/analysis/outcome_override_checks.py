@@ -57,6 +57,8 @@ def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
     protocol = client.protocol
     if code in _NETWORK_ERRORS and (protocol, code) != ("exec", "connection lost"):
         return None
+    if protocol == "exec" and client.reference is not None:
+        return "a client's program", 'let the program answer with the outcome "fail" or "unknown"'
     if protocol == "sql":
         parts = client.reference.parts if client.reference else ()
         dialect = dialect_of("".join(part for part in parts if isinstance(part, str)))

@@ -417,7 +417,7 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
             texts=(declared[0], declared[1]),
             caveat=None if field == "unknown_on" else client_comparison.NOT_CHECKED,
         )
-    for field in ("over", "port", "python", "isolation", "token", "tls", "cookies"):
+    for field in ("over", "port", "python", "program", "isolation", "token", "tls", "cookies"):
         compare_attribute(differ, "client", f"`{field}` of {name}", old, new, field)
     absent = client_comparison.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
     compare_attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,

@@ -200,6 +200,7 @@ class Declarations:
         if node.over in ("python", "exec"):
             args.append(constant("folder", node.folder))
         args += constants({"python": node.python, "port": node.port})
+        args += self.exprs.options(program=node.program.command if node.program else None)
         # Errors that only gRPC reflection reveals are reported at the line of their operation.
         operations = tuple(
             Argument(self.operation(each), comment=self.marks.comment(each))

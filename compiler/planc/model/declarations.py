@@ -14,6 +14,7 @@ from planc.model.calls import (
     Action,
     ClientCall,
     DialogueStep,
+    ExecCall,
     Flow,
     FlowCall,
     Probe,
@@ -295,6 +296,8 @@ class Client(Declaration):
     """The call that obtains the token that is sent with every request."""
     tls: ClientTls | None = None
     cookies: bool = False
+    program: ExecCall | None = None
+    """The long-lived program of a client over exec."""
 
     def operation(self, name: str) -> Operation | None:
         return next((each for each in self.operations if each.name == name), None)

@@ -57,7 +57,7 @@ def _uses(
         if fault.capability in _FILTERED_FAULTS:
             yield "privileges", fault.span
     for part in parts:
-        if isinstance(part, m.Client) and part.over == "exec":
+        if isinstance(part, m.Client) and part.over == "exec" and part.program is None:
             yield "exec-client", part.span
         elif isinstance(part, m.ExecCall) and part.on is not None:
             yield "programs", part.span

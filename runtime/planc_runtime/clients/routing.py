@@ -24,6 +24,7 @@ from planc_runtime.clients.transport import (
     PreparableTransport,
     RedirectingTransport,
     ShardedTransport,
+    SlowStartingTransport,
     Transport,
 )
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
@@ -73,20 +74,27 @@ class RoutedConnection:
         self.sticky = spec.route == "sticky"
         """True if operations stay on the same node until one fails."""
         self.seconds = spec.timeout
+        self._start_timeout = (
+            transport.start_timeout if isinstance(transport, SlowStartingTransport) else 0.0
+        )
+        """The time that the transport gets before its first operation, or 0 once it has had it."""
 
     async def prepare(self) -> None:
         """Set up before a workload starts, so that setup time does not count as system latency."""
         if not isinstance(self._transport, PreparableTransport):
             return
         first = self._endpoints[self.at : self.at + 1]
+        seconds, self._start_timeout = max(self._spec.timeout, self._start_timeout), 0.0
         with contextlib.suppress(TimeoutError, NotSent, NoResponse):
-            async with asyncio.timeout(self._spec.timeout):
+            async with asyncio.timeout(seconds):
                 for endpoint in first if self._spec.route == "sticky" else self._endpoints:
                     await self._transport.prepare(endpoint)
 
     async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
         operation_spec = self._spec.operations[operation]
         scope = dict(zip(operation_spec.parameters, args, strict=True))
+        if self._start_timeout:
+            await self.prepare()
         if not self._chosen:
             self._choose()
         self._chosen = False

@@ -52,6 +52,13 @@ class PreparableTransport(Protocol):
 
 
 @runtime_checkable
+class SlowStartingTransport(PreparableTransport, Protocol):
+    """A transport whose first setup may take longer than an operation, as that of a program."""
+
+    start_timeout: float
+
+
+@runtime_checkable
 class RedirectingTransport(Protocol):
     """A transport whose protocol can redirect a request to another node."""
 

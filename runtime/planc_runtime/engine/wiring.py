@@ -141,7 +141,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
     controls = Controller(run, config.options.control, survey=config.options.survey)
     certificates = Certificates(config, topology)
-    client_factory = ClientFactory(topology, context, user_code, controls, certificates)
+    client_factory = ClientFactory(topology, context, user_code, controls, certificates, config)
     absent_keys = AbsentKeys(oplog, phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, recorder, callers)

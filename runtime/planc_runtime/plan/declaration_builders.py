@@ -297,6 +297,7 @@ def client(
     absent_when: Any = None,
     lease: float | None = None,
     cookies: bool = False,
+    program: Any = None,
 ) -> Client:
     """Declare a client of a cluster."""
     for status in absent_on:
@@ -323,6 +324,7 @@ def client(
         absent_when=absent_when,
         lease=lease,
         cookies=cookies,
+        program=program,
     )
 
 

@@ -265,6 +265,8 @@ class Client:
     lease: float | None = None
     """Seconds after which the server releases a lock automatically."""
     cookies: bool = False
+    program: Any = None
+    """The command of the long-lived program that performs the operations of a client over exec."""
 
     def operations_within(self, name: str) -> list[str]:
         """Return the name of an operation, followed by those that it calls if it is a flow."""

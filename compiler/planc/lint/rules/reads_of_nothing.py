@@ -95,7 +95,7 @@ def _reads_nothing_written(loads: list[Load]) -> bool:
     verbs = set()
     for load in loads:
         operations = {name for name, share in load.mix.items() if share > 0}
-        if load.client is None or load.client.over == "python":
+        if load.client is None or load.client.over == "python" or load.client.program:
             return False
         meanings = _meanings(load)
         if len(meanings) < len(operations) or any(each.key is None for each in meanings):

@@ -69,7 +69,7 @@ class SourceReader:
             return Unreadable(
                 reason, reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
             )
-        fields = get_protocol(client.over).answer
+        fields = get_protocol(client.over, client.program).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:
             return reply.value
         return _default_value(reply.fields, fields[0])

@@ -19,8 +19,10 @@ NOT_FOUND = 127
 def why_unsent(client: Client, reply: Reply, faults: ActiveFaults) -> str:
     """Return why a call was never sent, or an empty string if the system saw or refused it."""
     found = reply.reply_class
-    if client.over == "exec" and (
-        found is ReplyClass.CONNECTION_REFUSED or reply.fields.get("exit") == NOT_FOUND
+    if (
+        client.over == "exec"
+        and client.program is None
+        and (found is ReplyClass.CONNECTION_REFUSED or reply.fields.get("exit") == NOT_FOUND)
     ):
         return "its program could not be started"
     if found in (ReplyClass.LOGIN_FAILED, ReplyClass.NOT_SENT):

@@ -22,6 +22,7 @@ from planc_runtime.engine.clients.prepared_requests import (
     protocol_request_builder,
     redis_encoder,
 )
+from planc_runtime.engine.clients.program_binding import program_transport
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -33,6 +34,7 @@ from planc_runtime.engine.nodes.template_rendering import (
     render_templates,
 )
 from planc_runtime.engine.nodes.topology import TESTER, Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun
@@ -70,6 +72,7 @@ class ClientFactory:
     user_code: UserCode
     controls: Controller
     certificates: Certificates
+    config: ScenarioConfig
     second_logins: SecondLogins = field(default_factory=SecondLogins)
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
 
@@ -112,6 +115,8 @@ class ClientFactory:
 
     def _transport(self, client: Client) -> Callable[[clients.ClientSpec], Any] | None:
         """Return the factory of the client's transport, or None for its protocol's default."""
+        if client.program is not None:
+            return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None:
             return partial(TokenAuthTransport, login=self._login(client))
         served = (

@@ -40,7 +40,7 @@ def with_flows(
 def _response_fields(client: Client, condition: Any) -> frozenset[str]:
     parts = subexpressions(condition) if isinstance(condition, Expr) else ()
     names = frozenset(part.name for part in parts if isinstance(part, Var))
-    return names.intersection(get_protocol(client.over).answer)
+    return names.intersection(get_protocol(client.over, client.program).answer)
 
 
 def _step(

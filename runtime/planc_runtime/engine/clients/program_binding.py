@@ -1,0 +1,34 @@
+"""Binding of a client's long-lived program to the command, folder and log of a scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from planc_runtime.backends.catalog import traits_of
+from planc_runtime.clients.command_transport import node_fields, tls_files
+from planc_runtime.clients.program_transport import ProgramTransport
+from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import World
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.scope import Scope
+
+
+def program_transport(
+    client: Client, scope: Scope, config: ScenarioConfig, world: World
+) -> Callable[[ClientSpec], ProgramTransport]:
+    """Return the factory of a client's transport. Raises NotSupported in a simulation."""
+    if traits_of(world.name).simulated:
+        # The program would not reach the simulated nodes, but the real network of this host.
+        reason = f"the program of the client {client.name} needs real processes: --on local"
+        raise NotSupported(world.name, "run programs", help=reason)
+
+    def command(endpoint: Endpoint) -> tuple[str, ...]:
+        names = {"node": node_fields(endpoint), "tls": tls_files(endpoint)}
+        return render_argv(client.program, Scope(names, scope.view))
+
+    log = config.folder.absolute() / "logs" / f"client-{client.name}.log"
+    return partial(ProgramTransport, command=command, folder=config.root / client.folder, log=log)
