@@ -240,7 +240,7 @@ def test_sim_does_not_start_the_program(project: Path) -> None:
     (project / "plans" / "idle.py").write_text("async def main(node): pass")
     [summary] = ran(project, PLAN.replace('command "sleep 1000"', 'python "idle:main"\n  mortal'))
     assert summary.verdict == "skipped"
-    assert "the program of the client probe" in summary.because
+    assert summary.because == "backend 'sim' cannot run programs"
 
 
 @pytest.mark.parametrize("operation", ["read(k) returns k", 'read(k) run "get {k}"'])
