@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import random
 import subprocess
@@ -234,6 +235,18 @@ def test_every_process_is_in_the_test_network_and_lost_writes_are_found(project:
     assert len(starts) >= 4, "the load's two clients, the call and the final reads"
     assert {name for name, _ in starts} == {"n1"}
     assert os.readlink("/proc/self/ns/net") not in {network for _, network in starts}
+
+
+@pytest.mark.system
+def test_faults_wait_for_a_program_that_starts_slowly(project: Path) -> None:
+    (project / "plans" / "probe.py").write_text(f"import time; time.sleep(0.5){PROBE}")
+    block = "run load for 1s { at 100ms pause n1 for 100ms }\n}\n"
+    [summary] = ran(
+        project, PLAN.partition("run load")[0].replace("processes  2", "") + block, "local"
+    )
+    [events] = project.glob("reports/**/events.jsonl")
+    kinds = [json.loads(line)["kind"] for line in events.read_text().splitlines()]
+    assert kinds.index("workload") < kinds.index("fault"), summary.because
 
 
 def test_sim_does_not_start_the_program(project: Path) -> None:

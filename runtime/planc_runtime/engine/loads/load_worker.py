@@ -43,6 +43,8 @@ class LoadWorker:
     processes: UniqueCounter
     recoveries: Recoveries | None = None
     """None if the clients never return to a node."""
+    start: asyncio.Barrier | None = None
+    """The barrier at which a block waits until the clients of all its loads are connected."""
     _homings: list[Homing] = field(default_factory=list, init=False)
 
     @property
@@ -61,6 +63,10 @@ class LoadWorker:
         finally:
             for connection in connections:
                 await connection.close()
+
+    async def wait_for_start(self) -> None:
+        if self.start is not None:
+            await self.start.wait()
 
     def _connect(self, member: LoadClient) -> Connection:
         rng, clock = (

@@ -63,6 +63,7 @@ async def drive_in_processes(
             raise CannotRun(message, help="use fewer `processes`") from error
         for channel in channels:
             await _receive(worker, channel, oplog, overload)
+        await worker.wait_for_start()
         with worker.reporting():
             return await _coordinate(worker, channels, until, context, oplog, overload)
 

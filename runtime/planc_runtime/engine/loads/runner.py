@@ -109,6 +109,7 @@ class LoadRunner:
         rate: Any = None,
         until: asyncio.Future[float] | None = None,
         generated: Sequence[Any] = (),
+        start: asyncio.Barrier | None = None,
     ) -> LoadStats:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
@@ -132,7 +133,7 @@ class LoadRunner:
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
-            worker = replace(worker, recoveries=recoveries)
+            worker = replace(worker, recoveries=recoveries, start=start)
             load = await self._drive(workload.client, worker, parts, seconds, until)
         return replace(load, nodes=names)
 
@@ -157,6 +158,7 @@ class LoadRunner:
                 worker, parts, seconds, until, self.context, self.oplog, self.overload
             )
         async with worker.connected() as connections:
+            await worker.wait_for_start()
             with worker.reporting():
                 load = await worker.drive(connections, self.oplog.history, seconds, until)
         self.reserved_keys.exclude_rejected(worker.spec)

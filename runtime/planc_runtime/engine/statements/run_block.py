@@ -10,6 +10,7 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Coroutine, Sequence
 from contextlib import asynccontextmanager
+from functools import partial
 from typing import Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
@@ -68,6 +69,10 @@ class BlockTasks:
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
         self.injector: FaultInjector = self._injectors(self.spawn, until)
+
+    def end_at(self, until: float) -> None:
+        """Move the end of a block that has not begun yet."""
+        self.injector = self._injectors(self.spawn, until)
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         assert self.group is not None
@@ -166,19 +171,28 @@ class BlockRunner:
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
+
+                def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
+                    run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
+                    return [
+                        group.create_task(run(w, until=reached, generated=values[w], start=start))
+                        for w in workloads
+                    ]
+
+                loads = []
+                if any(each.client.program is not None for each in workloads):
+                    # Programs can take seconds to start, and no fault may come before the load.
+                    loads = drive(start := asyncio.Barrier(len(workloads) + 1))
+                    self._phases.load_since = None
+                    await start.wait()
+                    record.start = self._phases.load_since = self._context.now()
+                    running.end_at(record.start + (math.inf if seconds is None else seconds))
                 for monitor in monitors:
                     running.spawn(monitor.watch())
                 for begin, actions in block.planned:
                     entries = [running.injector.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
-                loads = [
-                    group.create_task(
-                        self._load_runner.drive_workload(
-                            w, seconds=seconds, rate=rate, until=reached, generated=values[w]
-                        )
-                    )
-                    for w in workloads
-                ]
+                loads = loads or drive(None)
                 if reached is None:
                     await self._wait_for_end(block, running, loads, seconds)
                 else:
