@@ -106,7 +106,7 @@ class Journal:
 
     def changed_files(self) -> list[str]:
         """Return a path for each file that has unsynced changes."""
-        paths = {os.lstat(path).st_ino: path for path in files_below(self.data)}
+        paths = dict(_inodes_below(self.data))
         return [path for inode, path in paths.items() if inode in self.contents.changed]
 
     def synced_file(self, file: str, path: str, written: Range = (0, 0)) -> None:
@@ -132,6 +132,11 @@ class Journal:
         self.notice_new_files()
         self.names.synced()
         for path in self.changed_files():
+            self._synced_path(path)
+
+    def _synced_path(self, path: str) -> None:
+        # The node may be removing the file.
+        with contextlib.suppress(FileNotFoundError):
             self.synced_file(path, path)
 
     def synced_by_command(self, path: str | None) -> None:
@@ -143,9 +148,7 @@ class Journal:
             self.synced()
         elif self.holds(f"{path}/"):
             self.notice_new_files()
-            # The node may have removed the file since.
-            with contextlib.suppress(FileNotFoundError):
-                self.synced_file(path, path)
+            self._synced_path(path)
 
     def save(self) -> None:
         self.notice_new_files()
@@ -190,11 +193,16 @@ def sync_saved(data: str, store: str, path: str | None) -> None:
 
 
 def files_below(root: Path) -> Iterator[str]:
+    return (path for _, path in _inodes_below(root))
+
+
+def _inodes_below(root: Path) -> Iterator[tuple[int, str]]:
+    """Yield the inode and path of each regular file. A running node may remove one meanwhile."""
     for folder, _, names in os.walk(root):
-        for name in names:
-            path = os.path.join(folder, name)
-            if stat.S_ISREG(os.lstat(path).st_mode):
-                yield path
+        for path in (os.path.join(folder, name) for name in names):
+            with contextlib.suppress(FileNotFoundError):
+                if stat.S_ISREG((found := os.lstat(path)).st_mode):
+                    yield found.st_ino, path
 
 
 def journal_path(store: Path) -> Path:
