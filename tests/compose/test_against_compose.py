@@ -156,6 +156,29 @@ def test_named_files_replace_the_override_file(tmp_path: Path) -> None:
     assert ours == theirs
 
 
+@pytest.mark.parametrize(
+    ("dot_env", "variables"),
+    [
+        ("COMPOSE_FILE=compose.yaml", {}),
+        ("COMPOSE_FILE=compose.yaml:more/b.yml", {}),
+        ("COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=./compose.yaml,more/b.yml", {}),
+        ("U=outer\nCOMPOSE_FILE=more/b.yml:compose.yaml", {}),
+        ("COMPOSE_FILE=compose.yaml", {"COMPOSE_FILE": "compose.yaml:more/b.yml"}),
+    ],
+)
+def test_both_follow_compose_file(dot_env: str, variables: dict[str, str], tmp_path: Path) -> None:
+    files = {
+        ".env": dot_env,
+        "compose.override.yaml": "services: {a: {user: default}}",
+        "more/.env": "U=inner\nW=inner",
+        "more/b.yml": "services: {b: {image: y, user: 'u$U$W', volumes: ['./v:/v']}}",
+    }
+    write_files(tmp_path, service() | files)
+    ours, theirs, errors = both_readings(tmp_path, variables)
+    assert REJECTED not in (ours, theirs), errors
+    assert ours == theirs
+
+
 @pytest.mark.nightly
 @pytest.mark.parametrize("name", INVALID)
 def test_both_reject_a_project(name: str, tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 
@@ -11,9 +12,11 @@ from tests.compose.test_against_compose import INVALID, service
 from tests.support.compose_oracle import write_files
 
 from planc_runtime.engine.startup.compose_lowering import dns_names, lower_service
+from planc_runtime.interfaces.container import Container
 from planc_runtime.plan.entities import Service
 from planc_vocabulary.compose.loader import load_stack
 from planc_vocabulary.compose.ports import server_ports
+from planc_vocabulary.compose.service_links import service_links
 from planc_vocabulary.compose.stack import Stack
 
 
@@ -67,16 +70,11 @@ def test_input_past_a_limit_is_refused(name: str, tmp_path: Path) -> None:
     ("kind", "line", "top"),
     [
         ("privileged", "privileged: ${UNSET:-true}", ""),
-        ("host-network", "network_mode: host", ""),
-        ("host-namespaces", "pid: host", ""),
-        ("host-namespaces", "ipc: host", ""),
-        ("devices", "devices: ['/dev/fuse:/dev/fuse']", ""),
         ("devices", "volumes: ['/dev/sda:/disk']", ""),
         ("engine-socket", "volumes: ['/var/run/docker.sock:/s:ro']", ""),
         ("engine-socket", "volumes: [{type: bind, source: /var/run, target: /r}]", ""),
         ("engine-socket", "volumes: ['/:/host:ro']", ""),
         ("engine-socket", "volumes: ['./link:/s']", ""),
-        ("engine-socket", "use_api_socket: true", ""),
         ("external-volumes", "volumes: ['v:/v']", "volumes: {v: {external: true}}"),
         ("external-volumes", "volumes: ['v:/v']", "volumes: {v: {external: {name: w}}}"),
         (
@@ -84,7 +82,6 @@ def test_input_past_a_limit_is_refused(name: str, tmp_path: Path) -> None:
             "volumes: ['v:/v']",
             "volumes: {v: {driver_opts: {o: bind, device: d}}}",
         ),
-        ("external-volumes", "volumes: ['v:/v']", "volumes: {v: {driver: nfs}}"),
     ],
 )
 def test_host_access_needs_permission(kind: str, line: str, top: str, tmp_path: Path) -> None:
@@ -94,6 +91,42 @@ def test_host_access_needs_permission(kind: str, line: str, top: str, tmp_path: 
     assert found(refused) == [("compose-refused", 5)]
     assert f"[{kind}]" in refused.errors[0].help
     assert not read(tmp_path, {}, environment=environment, allowed=[kind]).errors
+
+
+@pytest.mark.parametrize(
+    ("line", "top"),
+    [
+        *((f"{key}: host", "") for key in ("network_mode", "pid", "ipc", "uts", "cgroup")),
+        ("userns_mode: host", ""),
+        ("devices: ['/dev/fuse:/dev/fuse']", ""),
+        ("use_api_socket: true", ""),
+        ("volumes: ['v:/v']", "volumes: {v: {driver: nfs}}"),
+    ],
+)
+def test_host_access_that_is_never_applied_is_a_warning(
+    line: str, top: str, tmp_path: Path
+) -> None:
+    stack = read(tmp_path, service(line, top=top))
+    assert found(stack) == [("compose-not-applied", 5)]
+    assert not stack.errors
+    lowered = lower_service(Service("s", ""), stack, stack.services["a"]).container
+    assert lowered is not None
+    assert replace(lowered, mounts=()) == Container(image="x")
+    assert all(each.kind == "volume" and not each.external for each in lowered.mounts)
+
+
+def test_services_in_one_network_have_no_link(tmp_path: Path) -> None:
+    text = """
+services:
+  app: {image: x, network_mode: "service:sidecar", depends_on: [db]}
+  sidecar: {image: x, network_mode: "service:vpn"}
+  vpn: {image: x}
+  db: {image: x}
+"""
+    stack = read(tmp_path, {"compose.yaml": text})
+    assert not stack.problems
+    assert list(map(stack.network_owner, stack.services)) == ["vpn", "vpn", "vpn", "db"]
+    assert service_links(stack) == {"app": ["db"], "sidecar": [], "vpn": [], "db": []}
 
 
 def test_each_key_that_is_not_applied_gets_a_warning_with_its_line(tmp_path: Path) -> None:

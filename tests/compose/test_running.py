@@ -89,6 +89,41 @@ def test_a_stack_runs_on_docker_and_its_secrets_reach_no_report(planc: Planc) ->
             assert b"-canary" not in file.read_bytes(), file
 
 
+@pytest.mark.system
+def test_a_service_shares_the_network_of_another(planc: Planc, tmp_path: Path) -> None:
+    require_engine()
+    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+    compose = """
+x-base: &base {image: planc-test-compose, stop_grace_period: 1s}
+services:
+  guest:
+    <<: *base
+    network_mode: service:owner
+    command: redis-server --protected-mode no --port 7000
+    healthcheck: {test: [CMD, redis-cli, -p, "7000", ping]}
+  owner: {<<: *base, command: redis-server --protected-mode no, expose: [6379]}
+  other: {<<: *base, command: sleep 600}
+"""
+    plan = """plan "Shared"
+use "compose.yaml"
+scenario "one address" {
+  exec "redis-cli -h 127.0.0.1 ping" on guest
+  exec "redis-cli -h owner -p 7000 ping" on other
+  restart owner
+  exec "redis-cli -h 127.0.0.1 -p 7000 ping" on owner
+  crash guest
+  exec "redis-cli -h owner ping" on other
+  partition guest | other
+  exec "sh -c '! timeout 1 redis-cli -h owner ping'" on other
+  heal
+  expect ready(owner)
+}
+"""
+    write_files(tmp_path, {"compose.yaml": compose, "plans/stack.plan": plan})
+    done = planc("run", "plans/stack.plan")
+    assert done.status == CLEAN, done.out + done.err
+
+
 @pytest.mark.process
 @pytest.mark.nightly
 def test_a_stack_that_cannot_run_is_not_a_pass(

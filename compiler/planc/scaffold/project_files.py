@@ -11,10 +11,12 @@ from planc.diagnostics import Diagnostics, Severity
 from planc.errors import UsageError
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
+from planc.scaffold.compose_files import use_statement
 from planc.scaffold.stack_plan import StackPlan, stack_plan
 from planc.source import SourceFile
 from planc_vocabulary.compose.host_access import KINDS
-from planc_vocabulary.compose.loader import load_stack
+from planc_vocabulary.compose.loader import Selection, load_stack
+from planc_vocabulary.compose.stack import plan_name
 
 _PLAN = "stack.plan"
 _CONFIG = """\
@@ -43,6 +45,8 @@ class StackProject:
     errors: Diagnostics = field(default_factory=Diagnostics)
     sources: dict[str, SourceFile] = field(default_factory=dict)
     """The files that the errors refer to."""
+    compose_files: list[str] = field(default_factory=list)
+    """The Compose files that were merged, by relative path."""
 
 
 def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
@@ -62,18 +66,28 @@ def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
     return config, files
 
 
-def stack_project(root: Path, compose_file: str) -> StackProject:
+def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
     """Return the files to write. Raises UsageError if an existing planc.yaml is invalid."""
     config, files = project_settings(root, "docker")
     project = StackProject(config, f"{config.plans}/{_PLAN}")
     # The fixes for a refused service are edits of the plan or of planc.yaml, so both are written.
-    stack = load_stack(str(root), [compose_file], allowed=KINDS)
+    named = [compose_file, *more]
+    stack = load_stack(str(root), named, allowed=KINDS)
+    project.compose_files = [os.path.relpath(each, root) for each in stack.files]
+    use = use_statement(named, stack.proxies)
+    if without := [plan_name(each) for each in stack.proxies]:
+        stack = load_stack(str(root), named, Selection(without=without), allowed=KINDS)
     if stack.errors:
-        _compile(root, project, f'plan "The stack"\nuse "{compose_file}"\n')
+        _compile(root, project, f'plan "The stack"\n{use}\n')
         if not project.errors:
             raise UsageError(f"{compose_file}: {stack.errors[0].message}", stack.errors[0].help)
     else:
-        project.plan = stack_plan(root, compose_file, stack)
+        project.plan = stack_plan(root, use, stack)
+        project.plan.notes += (
+            f"{name} is left out, because it needs the engine's socket; "
+            "requests go directly to the services that it routes to"
+            for name in without
+        )
         project.files = {**files, project.plan_path: project.plan.text}
         _compile(root, project, project.plan.text)
     return project

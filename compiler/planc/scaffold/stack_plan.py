@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc.format import format_source
-from planc.scaffold.api_declarations import ApiDeclarations, literal, printable
+from planc.scaffold.api_declarations import ApiDeclarations, printable
 from planc.scaffold.api_discovery import discover_apis
 from planc_vocabulary.compose.service_links import service_links
 from planc_vocabulary.compose.stack import Stack, StackService, plan_name
@@ -38,11 +38,11 @@ class StackPlan:
     """What the user should know about guesses and omissions."""
 
 
-def stack_plan(root: Path, compose_file: str, stack: Stack) -> StackPlan:
-    """Return the first plan for a stack. `compose_file` is relative to the project root."""
+def stack_plan(root: Path, use: str, stack: Stack) -> StackPlan:
+    """Return the first plan for a stack. `use` is its `use` statement, without an alias."""
     plan = StackPlan()
     printer = _Printer(root, stack, plan.notes)
-    plan.text = format_source("\n".join(printer.lines(compose_file)))
+    plan.text = format_source("\n".join(printer.lines(use)))
     counts = {
         "services": len(printer.services),
         "dependencies": len(printer.links),
@@ -94,9 +94,9 @@ class _Printer:
         self.taken.add(name)
         return name
 
-    def lines(self, compose_file: str) -> Iterator[str]:
+    def lines(self, use: str) -> Iterator[str]:
         yield from ('plan "The stack recovers from faults"', "")
-        yield from (f"use {literal(compose_file)}{self.alias and f' as {self.alias}'}", "")
+        yield from (f"{use}{self.alias and f' as {self.alias}'}", "")
         for name in self.jobs:
             yield f"# The name or the command of {printable(name)} suggests that it exits."
             yield from (f"extend {self.group(name)} {{", "job", "}", "")

@@ -7,6 +7,9 @@ The compiler reads a stack for its names, ports and diagnostics, without the pro
 The runtime reads it again with the environment, so no value has to pass through a generated module.
 """
 
+import re
+
 
 def is_compose_file(path: str) -> bool:
-    return path.lower().endswith((".yaml", ".yml"))
+    """Return whether a name ends like `a.yaml`, `a.yml` or `a.yml.dist`."""
+    return bool(re.search(r"\.ya?ml(\.(?!plan$)\w+)?$", path, re.IGNORECASE))

@@ -1,5 +1,7 @@
 """Refusal of the Compose settings that reach the host or the user's data.
 
+A setting that planc never applies reaches nothing, so it gets only a warning.
+
 compose:
   allow: [privileged, engine-socket]      # in planc.yaml
 """
@@ -45,15 +47,25 @@ def check_host_access(
 ) -> None:
     for service in stack.services.values():
         for kind, node, what, instead in _accesses(stack, service, environment):
-            if kind not in allowed:
+            if instead:
+                report(not_applied(node, what, instead))
+            elif kind not in allowed:
                 help = (
                     f"write `compose: {{allow: [{kind}]}}` in planc.yaml, remove the setting in an "
                     f"override file, or leave the service out: `without {plan_name(service.name)}`"
                 )
                 message = f"`{service.name}` is refused because it uses {what}"
                 report(ComposeError(Problem("compose-refused", node.location, message, help)))
-            elif instead:
-                report(not_applied(node, what, instead))
+
+
+def engine_socket_mount(
+    stack: Stack, service: StackService, environment: Mapping[str, str] | None
+) -> Node | None:
+    """Return the setting that gives a service the socket of the container engine, if any."""
+    accesses = _accesses(stack, service, environment)
+    return next(
+        (n for kind, n, _, instead in accesses if kind == "engine-socket" and not instead), None
+    )
 
 
 def _accesses(
@@ -64,7 +76,7 @@ def _accesses(
     if settings.get("privileged"):
         yield "privileged", service.at("privileged"), "`privileged`", ""
     if settings.get("network_mode") == "host":
-        instead = "the service runs on the test network, so that faults can reach it"
+        instead = "the service gets its own `localhost` on the test network; call others by name"
         yield "host-network", service.at("network_mode"), "the host's network", instead
     for key in ("pid", "ipc", "uts", "userns_mode", "cgroup"):
         if settings.get(key) == "host":
@@ -78,7 +90,7 @@ def _accesses(
             "the service runs without them",
         )
     if settings.get("use_api_socket"):
-        instead = "mount the socket under `volumes`"
+        instead = "the service runs without the socket of the container engine"
         yield "engine-socket", service.at("use_api_socket"), "`use_api_socket`", instead
     for mount in service.at("volumes").value if settings.get("volumes") else ():
         kind, source = mount.get("type"), mount.get("source")

@@ -17,22 +17,17 @@ from planc_vocabulary.compose.documents import (
     missing_file,
     project_name,
 )
-from planc_vocabulary.compose.host_access import check_host_access
+from planc_vocabulary.compose.file_selection import DEFAULT_FILES as DEFAULT_FILES
+from planc_vocabulary.compose.file_selection import choose_files
+from planc_vocabulary.compose.host_access import check_host_access, engine_socket_mount
 from planc_vocabulary.compose.ports import named_ports
 from planc_vocabulary.compose.problems import ComposeError, Problem
+from planc_vocabulary.compose.proxy_routes import is_traefik, labelled_routes
 from planc_vocabulary.compose.settings import RESOURCES, SERVICE, Converter
 from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 from planc_vocabulary.compose.validation import check_stack
 from planc_vocabulary.compose.yaml_tree import Node
 
-DEFAULT_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
-"""The files that Compose looks for, in its order."""
-OVERRIDE_FILES = (
-    "compose.override.yml",
-    "compose.override.yaml",
-    "docker-compose.override.yml",
-    "docker-compose.override.yaml",
-)
 MAX_SERVICES = 250
 _SERVICE_NAME = re.compile(r"[A-Za-z0-9._-]{1,63}")
 
@@ -69,7 +64,7 @@ def load_stack(
 ) -> Stack:
     """Read a stack. Its errors are in `problems`, and are never raised.
 
-    `files` are relative to `root`. One file with a default name gets its override file.
+    `files` are relative to `root`. A single file may bring others; see `choose_files`.
     Without `environment`, a value that needs a variable which `.env` lacks is not validated.
     `allowed` lists the kinds of host access that planc.yaml allows.
     """
@@ -89,13 +84,38 @@ def load_stack(
     try:
         _Loader(documents, stack, selection).load(paths, environment or {})
         if not stack.errors:
-            check_stack(stack, selection.without, selection.only is not None, documents.report)
-            check_host_access(stack, allowed, environment, documents.report)
             stack.port_names = {n: named_ports(each, read) for n, each in stack.services.items()}
+            stack.routes = labelled_routes(stack)
+            is_exact = selection.only is not None
+            if stack.routes:
+                _find_proxies(stack, environment, keep=is_exact or "engine-socket" in allowed)
+            without = (*selection.without, *map(plan_name, stack.proxies))
+            check_stack(stack, without, is_exact, documents.report)
+            check_host_access(stack, allowed, environment, documents.report)
     except ComposeError as error:
         stack.problems.append(error.problem)
     stack.problems = list(dict.fromkeys(stack.problems))
     return stack
+
+
+def _find_proxies(stack: Stack, environment: Mapping[str, str] | None, *, keep: bool) -> None:
+    """List the proxies that discover the routes through the engine, and leave them out."""
+    for name, service in list(stack.services.items()):
+        if is_traefik(service) and (mount := engine_socket_mount(stack, service, environment)):
+            stack.proxies.append(name)
+            if keep:
+                continue
+            del stack.services[name], stack.port_names[name]
+            stack.inactive[name] = service.settings.get("profiles", [])
+            targets = ", ".join(dict.fromkeys(plan_name(each.service) for each in stack.routes))
+            message = f"`{name}` is left out because it uses the socket of the container engine"
+            help = (
+                f"send requests directly to the services that it routes to: {targets}; "
+                f"`without {plan_name(name)}` silences this warning"
+            )
+            stack.problems.append(
+                Problem("compose-not-applied", mount.location, message, help, False)
+            )
 
 
 class _Loader:
@@ -105,11 +125,12 @@ class _Loader:
         self.selection = selection
         self.converter = Converter(documents.report)
 
-    def load(self, paths: list[str], environment: Mapping[str, str]) -> None:
-        documents, folder = self.documents, os.path.dirname(paths[0])
-        if len(paths) == 1 and os.path.basename(paths[0]) in DEFAULT_FILES:
-            candidates = (os.path.join(folder, name) for name in OVERRIDE_FILES)
-            paths += [each for each in candidates if documents.text(each, None) is not None][:1]
+    def load(self, named: list[str], environment: Mapping[str, str]) -> None:
+        documents = self.documents
+        paths, working_folder = choose_files(documents, named, environment)
+        self.stack.files, folder = paths, os.path.dirname(paths[0])
+        if working_folder != folder:
+            environment = documents.origin(working_folder, environment).variables
         variables = documents.origin(folder, environment).variables
         raw = [document for path in paths for document in documents.parsed(path, None)]
         self.stack.name = project_name(folder, raw, variables)

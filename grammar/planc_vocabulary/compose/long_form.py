@@ -35,7 +35,7 @@ class LongForm:
         self.home = home
         self.report = report
         self.rules: dict[str, Callable[[Node], Any]] = {
-            **dict.fromkeys(("environment", "sysctls"), self.pairs),
+            **dict.fromkeys(("environment", "labels", "sysctls"), self.pairs),
             **dict.fromkeys(("secrets", "configs"), self.each(self.file_reference)),
             "build": self.build,
             "depends_on": self.dependencies,

@@ -95,8 +95,12 @@ def _program(service: StackService) -> object:
 
 def port_of_image(service: StackService) -> int | None:
     """Return the default port of a well-known image."""
-    name = re.split("[:@]", service.settings.get("image", "").rpartition("/")[2])[0]
-    return WELL_KNOWN_IMAGES.get(name)
+    return WELL_KNOWN_IMAGES.get(image_name(service))
+
+
+def image_name(service: StackService) -> str:
+    """Return the name of a service's image, without its registry, namespace and tag."""
+    return re.split("[:@]", service.settings.get("image", "").rpartition("/")[2])[0]
 
 
 def _tcp_ports(entries: Iterator[str] | list[str] | tuple[str, ...]) -> Iterator[int]:

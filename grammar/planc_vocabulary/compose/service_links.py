@@ -17,7 +17,8 @@ _HOST = re.compile(r"(?<![^\s,;=\"'(\[@])(?:[\w+.-]+://)?(?:[^\s/@]*@)?([\w.-]+)
 def service_links(stack: Stack) -> dict[str, list[str]]:
     """Return, by service, the services that it depends on or names in an address.
 
-    A job does not run for long, so the services that it depends on take its place.
+    A job does not run for long, so the services that it depends on take its place. Services
+    that share a network have no link.
     """
     hosts: dict[str, str] = {}
     for service in stack.services.values():
@@ -28,7 +29,7 @@ def service_links(stack: Stack) -> dict[str, list[str]]:
             for other in dict.fromkeys(
                 (*_dependencies(stack, service, {name}), *_mentions(service, hosts))
             )
-            if other != name and not stack.is_job(other)
+            if stack.network_owner(other) != stack.network_owner(name) and not stack.is_job(other)
         ]
         for name, service in stack.services.items()
     }

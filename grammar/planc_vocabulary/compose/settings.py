@@ -275,6 +275,9 @@ class Converter:
         """Warn about a key that is not applied. A misspelling is an error, as in Compose."""
         if key.startswith("x-") or node.value is False:
             return
+        names = node.value if path == "labels" and isinstance(node.value, dict) else ()
+        if names and all(name.lower().startswith("traefik.") for name in names):
+            return  # They are read as routes.
         similar = [] if key in _NOT_APPLIED else difflib.get_close_matches(key, known, 1, 0.8)
         if similar:
             self.report(node.error(f"there is no key `{path}`", f"did you mean `{similar[0]}`?"))

@@ -39,10 +39,31 @@ class StackService:
         return node
 
 
+@dataclass(frozen=True, slots=True)
+class Route:
+    """An entry point that a proxy would forward to, as the labels of a service describe it."""
+
+    service: str
+    port: int | None
+    """The container's port. None if only the image knows it."""
+    host: str | None
+    """The Host header that the rule requires."""
+    public_path: str
+    """The path that a client of the proxy requests."""
+    path: str
+    """The path that the service receives for it."""
+    is_prefix: bool = True
+    """Whether the paths below it are forwarded too."""
+    tls: bool = False
+    """Whether the service's own port uses TLS."""
+
+
 @dataclass(slots=True)
 class Stack:
     name: str = ""
     """The Compose project name."""
+    files: list[str] = field(default_factory=list)
+    """The absolute paths of the files that were merged, without those that they include."""
     services: dict[str, StackService] = field(default_factory=dict)
     """The services that start."""
     inactive: dict[str, list[str]] = field(default_factory=dict)
@@ -64,10 +85,24 @@ class Stack:
     """The definitions of each entry of each section, as the files spell them."""
     port_names: dict[str, dict[str, int]] = field(default_factory=dict)
     """The named TCP ports of each service. The first one is its default port."""
+    routes: list[Route] = field(default_factory=list)
+    """The entry points that Traefik's labels describe."""
+    proxies: list[str] = field(default_factory=list)
+    """The services that need the engine's socket to serve these routes. Unless planc.yaml allows
+    the socket, they are in `inactive`."""
 
     @property
     def errors(self) -> list[Problem]:
         return [problem for problem in self.problems if problem.is_error]
+
+    def network_owner(self, name: str) -> str:
+        """Return the service whose network a service is in: itself, or that of `network_mode`."""
+        for _ in self.services:  # A cycle is reported elsewhere.
+            kind, _, other = self.services[name].settings.get("network_mode", "").partition(":")
+            if kind != "service" or other not in self.services or not self.services[other].replicas:
+                break
+            name = other
+        return name
 
     def is_job(self, name: str) -> bool:
         """Return whether another service waits for this one to complete."""

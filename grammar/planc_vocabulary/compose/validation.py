@@ -122,7 +122,8 @@ def _references(stack: Stack, service: StackService) -> Iterator[ComposeError]:
 
 def _differences(stack: Stack, service: StackService) -> Iterator[ComposeError]:
     settings = service.settings
-    if settings.get("network_mode", "host") not in ("host", ""):
+    has_own_network = stack.network_owner(service.name) == service.name
+    if has_own_network and settings.get("network_mode", "host") not in ("host", ""):
         help = "the service gets its own address on the test network, and its own `localhost`"
         yield not_applied(service.at("network_mode"), "`network_mode`", help)
     for key in ("pid", "ipc", "uts", "userns_mode", "cgroup"):

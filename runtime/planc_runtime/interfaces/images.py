@@ -50,6 +50,14 @@ class PreparesContainers(Protocol):
 
 
 @runtime_checkable
+class SharesNetworks(Protocol):
+    """A world in which several nodes can have one address and one localhost, as in a pod."""
+
+    def share_network(self, node: str, owner: str) -> None:
+        """Put a node that is about to be created into the network of an existing one."""
+
+
+@runtime_checkable
 class IdentifiesImages(Protocol):
     """A world that can tell whether two launches use the same image."""
 

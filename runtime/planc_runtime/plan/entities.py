@@ -187,6 +187,8 @@ class Cluster(Expr):
     release: Release | None = None
     addresses: tuple[Any, ...] = ()
     """The running servers that are its nodes on the backend `external`."""
+    network_of: str | None = None
+    """The cluster whose first node shares its address and its localhost with these nodes."""
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.system().cluster(self.name)

@@ -22,7 +22,12 @@ def main(arguments: Sequence[str]) -> int:
         "init",
         "Create a small working project: a plan, a service, a library and planc.yaml. "
         "Next to a Compose file, write a plan for its stack instead.",
-        examples=["planc init demo", "planc init", "planc init --system postgres"],
+        examples=[
+            "planc init demo",
+            "planc init",
+            "planc init -f compose.dev.yaml",
+            "planc init --system postgres",
+        ],
     )
     parser.add_argument(
         "folder",
@@ -40,12 +45,19 @@ def main(arguments: Sequence[str]) -> int:
         metavar="NAME",
         help="write a plan for a server with a bundled library, such as postgres or redis",
     )
+    kind.add_argument(
+        "-f",
+        "--file",
+        action="append",
+        metavar="FILE",
+        help="the Compose file; repeat it to merge several (default: as Compose chooses)",
+    )
     given = parser.read(arguments)
     folder = Path(given.folder)
     if given.system is not None:
         return _init_system(folder, given.system)
-    if not given.example and (compose_file := _compose_file(folder)):
-        return _init_stack(folder, compose_file)
+    if not given.example and (compose_files := _compose_files(folder, given.file or ())):
+        return _init_stack(folder, compose_files)
     reports, files = _example_files(folder)
     _write(folder, files, "name another folder: planc init DIR")
     _advise_on_gitignore(folder, reports)
@@ -103,31 +115,33 @@ def _init_system(folder: Path, system: str) -> int:
     return CLEAN
 
 
-def _compose_file(folder: Path) -> str | None:
-    from planc_vocabulary.compose.loader import DEFAULT_FILES
+def _compose_files(folder: Path, named: Sequence[str]) -> list[str]:
+    from planc.scaffold.compose_files import compose_files
 
-    return next((name for name in DEFAULT_FILES if os.path.lexists(folder / name)), None)
+    return compose_files(folder, named)
 
 
 def _folders_with_stacks(folder: Path) -> list[Path]:
     """Return the first few subfolders that have a Compose file."""
-    return [each for each in sorted(folder.glob("[!.]*")) if _compose_file(each)][:3]
+    from planc.scaffold.compose_files import candidates
+
+    return [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]
 
 
-def _init_stack(folder: Path, compose_file: str) -> int:
+def _init_stack(folder: Path, compose_files: Sequence[str]) -> int:
     from planc.cli.console import colored
     from planc.diagnostics.render import render
     from planc.scaffold.project_files import stack_project
 
     root = Path(os.path.abspath(folder))
-    project = stack_project(root, compose_file)
+    project = stack_project(root, *compose_files)
     files = {name: text.encode() for name, text in project.files.items()}
     _write(folder, files, "run it with `planc run`, or rename it to get a new one")
     if project.errors:
         print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
         print("fix that, then run `planc run`" if files else "nothing was written")
         return CANNOT_RUN
-    print(f"read {compose_file} ({project.plan.summary})")
+    print(f"read {', '.join(project.compose_files)} ({project.plan.summary})")
     for note in project.plan.notes:
         print(f"note: {note}")
     _advise_on_gitignore(folder, project.config.reports)

@@ -126,7 +126,13 @@ class DockerWorld:
         self._network = network
         self._holders = NetworkHolders(self._engine, self._run_labels, image, network, names)
         self._specs = SpecBuilder(
-            self._settings, self._run_labels, image, names, self._images, self._volumes
+            self._settings,
+            self._run_labels,
+            image,
+            names,
+            self._images,
+            self._volumes,
+            network.host_of,
         )
         self.capabilities, self.missing = capabilities.detect(
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
@@ -158,6 +164,10 @@ class DockerWorld:
 
     async def create_node(self, name: str, ports: dict[str, int]) -> DockerNode:
         return self.node(self.place(name, ports))
+
+    def share_network(self, node: str, owner: str) -> None:
+        """See `SharesNetworks`."""
+        self.network.owners[node] = owner
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve an address, ports and directories. Port 0 requests any port."""
@@ -216,10 +226,11 @@ class DockerWorld:
 
     def host(self, name: str) -> contextvars.Context:
         """Return a context of this process whose sockets are on a host of the test network."""
-        return self.network.host(name)
+        return self.network.host(self.network.host_of(name))
 
     async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program of this host on a host of the test network; see `CanExec`."""
+        host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)
         return await host_commands.start(self._settings.directory, host, command)
@@ -246,11 +257,12 @@ class DockerWorld:
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
-        return await self.network.impair(pairs, rule)
+        return await self.network.impair(self.network.links(pairs), rule)
 
     async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
-        return await self.network.impair_port(pairs, rule, ports)
+        ports = {self.network.host_of(name): port for name, port in ports.items()}
+        return await self.network.impair_port(self.network.links(pairs), rule, ports)
 
     async def pause(self, node: str) -> FaultHandle:
         return await pause_fault.pause(self._nodes[node])
@@ -290,7 +302,7 @@ class DockerWorld:
         name_servers: Sequence[str],
     ) -> None:
         """See `ServesNames`."""
-        self.network.set_names(groups, ipv4_only, name_servers)
+        self.network.set_names(groups, ipv4_only, list(map(self.network.host_of, name_servers)))
 
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
@@ -298,7 +310,7 @@ class DockerWorld:
 
     async def fail_names(self, node: str) -> FaultHandle:
         await self._holders.of(node)
-        return await self.network.fail_names(node)
+        return await self.network.fail_names(self.network.host_of(node))
 
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""

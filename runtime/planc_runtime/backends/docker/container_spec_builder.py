@@ -8,6 +8,7 @@ same paths. That is why a plan for `local` also works on `docker`. For a node wi
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -44,7 +45,9 @@ class SpecBuilder:
         names: Path,
         images: ImageStore,
         volumes: Volumes,
+        host_of: Callable[[str], str] = str,
     ) -> None:
+        self._host_of = host_of
         self._settings = settings
         self._run_labels = run_labels
         self._host_image = host_image
@@ -135,7 +138,7 @@ class SpecBuilder:
             coverage_dir = self._settings.directory.absolute() / "coverage"
             mounts.append(host_image_builder.bind_mount(coverage_dir, writable=True))
         mounts.append(host_image_builder.bind_mount(self._names))
-        return [*_unique(mounts), *self._resolver_mounts(placement.name)]
+        return [*_unique(mounts), *self._resolver_mounts(self._host_of(placement.name))]
 
     def _resolver_mounts(self, node: str) -> list[Any]:
         """Return the mounts that restrict a node's name lookups to the test network."""

@@ -15,6 +15,7 @@ from planc_runtime.backends.docker import host_commands, host_image_builder, net
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.fault_rules import Pairs
 from planc_runtime.linux.netns import namespaces
 from planc_runtime.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
@@ -38,6 +39,8 @@ class ContainerNetwork(NetnsNetwork):
 
     def __init__(self, rpc: NetnsClient, engine: EngineClient, seed: str, directory: Path) -> None:
         self._directory = directory
+        self.owners: dict[str, str] = {}
+        """For each node that is in the network of another one, that node."""
         self._may_enter = namespaces.has_sys_admin()
         super().__init__(rpc, _probe_mode(rpc, engine), seed)
 
@@ -46,9 +49,18 @@ class ContainerNetwork(NetnsNetwork):
             return super()._program_prefix(name)
         return host_commands.prefix(self._directory, name)
 
+    def host_of(self, name: str) -> str:
+        """Return the host of the test network that a node or a client is on."""
+        return self.owners.get(name, name)
+
+    def links(self, pairs: Pairs) -> Pairs:
+        """Return the links between the hosts of these nodes. Nodes on one host have none."""
+        hosts = ((self.host_of(source), self.host_of(target)) for source, target in pairs)
+        return frozenset(e for e in hosts if e[0] != e[1]) if self.owners else pairs
+
     def reserve(self, name: str) -> tuple[str, str | None]:
         """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
-        number = self.rpc.request("number", name=name)
+        number = self.rpc.request("number", name=self.host_of(name))
         ipv4_only = self.address6(TESTER) is None
         return str(NETWORK[number]), None if ipv4_only else str(NETWORK6[number])
 

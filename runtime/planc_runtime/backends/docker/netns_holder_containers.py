@@ -57,7 +57,12 @@ class NetworkHolders:
 
     def add(self, node: str) -> None:
         """Register a node. Its holder starts later, because it needs the node's settings."""
-        self._pending[node] = Container()
+        if node not in self._network.owners:
+            self._pending[node] = Container()
+
+    def is_shared(self, node: str) -> bool:
+        """Return whether another node is in the same network."""
+        return node in self._network.owners or node in self._network.owners.values()
 
     def begin(self, containers: Mapping[str, Container | None]) -> None:
         """Start the holders of all registered nodes without waiting for them."""
@@ -70,12 +75,13 @@ class NetworkHolders:
     async def of(self, node: str, container: Container | None = None) -> str:
         """Wait until a node is attached to the test network, and return the id of its holder."""
         self.begin({node: container})
-        return await asyncio.shield(self._tasks[node])
+        return await asyncio.shield(self._tasks[self._network.host_of(node)])
 
     async def ready(self, names: set[str]) -> None:
         """Wait until all nodes among these hosts are attached to the test network."""
         self.begin({})
-        await asyncio.gather(*(self.of(name) for name in sorted(names & set(self._tasks))))
+        hosts = set(map(self._network.host_of, names))
+        await asyncio.gather(*(self.of(name) for name in sorted(hosts & set(self._tasks))))
 
     async def close(self) -> None:
         """Wait for pending requests to the engine, which cannot be cancelled."""

@@ -240,6 +240,8 @@ class DockerNode:
 
     def has_stopped_listening(self) -> bool:
         """See `HasImageReadiness`."""
+        if self._holders.is_shared(self._placement.name):
+            return False  # The port may have been that of another node.
         return not self._is_listening() and self._has_listened
 
     def _is_listening(self) -> bool:

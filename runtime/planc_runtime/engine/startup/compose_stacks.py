@@ -15,6 +15,7 @@ from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.compose.file_selection import VARIABLE, listed_files
 from planc_vocabulary.compose.host_access import allowed_access
 from planc_vocabulary.compose.loader import Selection, load_stack, read_file
 from planc_vocabulary.compose.secret_values import secret_values
@@ -34,9 +35,16 @@ def with_stacks(
     if not traits_of(backend).compose:
         raise NotSupported(backend, "run a Compose stack", help="run it with `--on docker`")
     stacks = read_stacks(declaration.clusters, config.root)
-    clusters = tuple(lower_cluster(cluster, stacks) for cluster in declaration.clusters)
+    clusters = tuple(
+        replace(
+            lower_cluster(cluster, stacks),
+            network_of=_network_owner(cluster, declaration.clusters, stacks),
+        )
+        for cluster in declaration.clusters
+    )
     for stack in stacks.values():
         summary.remarks += _unset_variables(stack, config.root)
+        summary.remarks += _unused_files(stack, config.root)
     redactor, options = _redactor(stacks, config), config.options
     if redactor and (listener := options.progress):
         options = replace(options, progress=lambda event: listener(redactor.data(event)))
@@ -60,6 +68,30 @@ def _unset_variables(stack: Stack, root: Path) -> list[str]:
     return [f"{where}: not set in the environment or in .env, and therefore empty: {names}"]
 
 
+def _unused_files(stack: Stack, root: Path) -> list[str]:
+    """Return a remark if Compose would read other files in this environment."""
+    folders = (str(root.absolute()), os.path.dirname(stack.files[0]))
+    lists = (listed_files(folder, os.environ, read_file) for folder in folders)
+    if not os.environ.get(VARIABLE) or stack.files in lists:
+        return []
+    files = ", ".join(os.path.relpath(each, root) for each in stack.files)
+    return [f"{VARIABLE} is not applied, because the plan names other files: {files}"]
+
+
+def _require_same_services(stack: Stack, files: Sequence[str], root: Path) -> None:
+    """Raise CannotRun if the environment's COMPOSE_FILE adds services that would not start."""
+    if VARIABLE not in os.environ:
+        return
+    compiled = load_stack(str(root), files, Selection(only=()))
+    added = [n for n, own in stack.inactive.items() if not own and n not in compiled.inactive]
+    if added and compiled.files != stack.files:
+        raise CannotRun(
+            f"{VARIABLE} in the environment adds the service `{added[0]}`, which the plan lacks",
+            help=f"set {VARIABLE} in .env, or name the files in the plan: "
+            'use "compose.yaml" with "other.yaml"',
+        )
+
+
 def read_stacks(clusters: Sequence[Cluster], root: Path) -> Stacks:
     """Read each stack that the clusters refer to. Raises CannotRun for its first error."""
     wanted: dict[tuple[str, ...], list[str]] = {}
@@ -79,6 +111,7 @@ def read_stacks(clusters: Sequence[Cluster], root: Path) -> Stacks:
         for name in (name for name in services if name not in stack.services):
             message = f"{files[0]} has no service `{name}`"
             raise CannotRun(message, help="run `planc compile` after a change to the file")
+        _require_same_services(stack, files, root)
         stacks[files] = stack
     return stacks
 
@@ -100,6 +133,18 @@ def lower_cluster(cluster: Cluster, stacks: Stacks) -> Cluster:
         cluster,
         members=(replace(members, service=lower_service(members.service, stack, source)),),
         aliases=(*cluster.aliases, *dns_names(stack, source)),
+    )
+
+
+def _network_owner(cluster: Cluster, clusters: Sequence[Cluster], stacks: Stacks) -> str | None:
+    """Return the name of the cluster that `network_mode: service:NAME` refers to."""
+    own = _reference(cluster)
+    if own is None or (owner := stacks[own.files].network_owner(own.service)) == own.service:
+        return None
+    return next(
+        each.name
+        for each in clusters
+        if (other := _reference(each)) and (other.files, other.service) == (own.files, owner)
     )
 
 

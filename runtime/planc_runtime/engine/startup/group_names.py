@@ -53,6 +53,8 @@ class GroupNames:
                 self.set_listed(node, False)
 
     def set_listed(self, node: ClusterNode, listed: bool) -> None:
+        if node.declaration is not None and node.declaration.network_of is not None:
+            return  # The address belongs to another node.
         if listed != (node in self._unlisted) or (world := self._world()) is None:
             return
         self._unlisted ^= {node}

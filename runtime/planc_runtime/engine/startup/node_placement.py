@@ -17,6 +17,7 @@ from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.interfaces.external_nodes import AttachesClusters, DeploysReleases
+from planc_runtime.interfaces.images import SharesNetworks
 from planc_runtime.interfaces.node import Node, Placement
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.entities import Cluster, Nodes
@@ -39,7 +40,7 @@ class NodePlacer:
     async def place(self, clusters: Sequence[Cluster]) -> None:
         """Add clusters to the topology, with an address and directories for every node."""
         if not isinstance(self.topology.world, AttachesClusters):
-            for cluster in clusters:
+            for cluster in sorted(clusters, key=lambda each: each.network_of is not None):
                 self.topology.clusters[cluster.name] = await self._place_cluster(cluster)
             return
         placed: dict[str, list[ClusterNode]] = {}
@@ -96,6 +97,8 @@ class NodePlacer:
 
         if not isinstance(world, AttachesClusters):
             for machine in machines:
+                if cluster.network_of is not None:
+                    self._share_network(machine, cluster.network_of)
                 await create(machine)
             return list(created.values())
         if cluster.pods is not None and isinstance(world, DeploysReleases):
@@ -112,6 +115,12 @@ class NodePlacer:
                 return attached
         await run_concurrently(map(create, machines))
         return [created[machine] for machine in machines]
+
+    def _share_network(self, machine: str, owner: str) -> None:
+        world = self.topology.world
+        if not isinstance(world, SharesNetworks):
+            raise NotSupported(world.name, f"put {machine} into the network of {owner}")
+        world.share_network(machine, self.topology.clusters[owner][0].machine)
 
 
 def _ip6(placement: Placement, world: World) -> Any:
