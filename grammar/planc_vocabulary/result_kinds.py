@@ -52,6 +52,7 @@ class ResultKind(StrEnum):
     FAULT_UNSUPPORTED = "fault_unsupported"
     WORKLOAD_IDLE = "workload_idle"
     WORKLOAD_UNANSWERED = "workload_unanswered"
+    WORKLOAD_REJECTED = "workload_rejected"
     MISSING_COLUMN = "missing_column"
     KEY_NEVER_FOUND = "key_never_found"
     UNDECODABLE = "undecodable"

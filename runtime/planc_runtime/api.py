@@ -128,6 +128,7 @@ from planc_runtime.plan.declaration_builders import (
 from planc_runtime.plan.declaration_builders import stop as _how_to_stop
 from planc_runtime.plan.dialogues import dialogue_step
 from planc_runtime.plan.entities import Cluster, Plan, Stop
+from planc_runtime.plan.environment_variables import env
 from planc_runtime.plan.expectations import (
     after_heal,
     before_faults,
@@ -339,6 +340,7 @@ __all__ = [
     "each",
     "either",
     "endpoint",
+    "env",
     "equivocate",
     "error_rate",
     "every_illegal_transition_is_refused",

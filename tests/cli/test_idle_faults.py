@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -61,6 +62,27 @@ def test_an_idle_fault_is_listed_and_a_failed_step_names_the_last_fault(
     assert "passed first.plan:18 allowed" in output
     assert "no effect, as allowed: `partition n1 | n2 for 1s`" in output
     assert "the last fault was `crash n2` at first.plan:32" in output
+
+
+@pytest.mark.process
+def test_idle_faults_are_reported_and_cannot_be_all_that_a_scenario_does(
+    capfd: pytest.CaptureFixture[str],
+) -> None:
+    scenario = PLAN[PLAN.index("scenario") :].replace("ALLOW", ALLOW)
+    unchecked = scenario.replace("expect count(running(pair)) == 2", "")
+    Path("plans/first.plan").write_text(
+        PLAN[: PLAN.index("scenario")]
+        + unchecked.replace("the nodes survive", "all idle").replace("LAST", "")
+        + unchecked.replace("the nodes survive", "one idle").replace("LAST", "restart n2")
+        + scenario.replace("LAST", "")
+    )
+    assert main(["run"]) == 3
+    output = " ".join(capfd.readouterr().out.split())
+    assert "inconclusive first.plan:9 all idle" in output
+    assert "2 passed" in output
+    for name in ("summary.md", "first/junit.xml", "first/index.html"):
+        text = Path("reports", name).read_text().replace("\\", "")
+        assert re.search(r"(idle faults|as allowed)[^\n]*partition n1 \| n2", text), name
 
 
 def test_lint_accepts_it_only_in_a_scenario(capsys: pytest.CaptureFixture[str]) -> None:

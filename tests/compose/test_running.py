@@ -92,9 +92,9 @@ def test_a_stack_runs_on_docker_and_its_secrets_reach_no_report(planc: Planc) ->
 @pytest.mark.system
 def test_a_service_shares_the_network_of_another(planc: Planc, tmp_path: Path) -> None:
     require_engine()
-    import_image("planc-test-compose", programs=["redis-server", "redis-cli"])
+    import_image("planc-test-shared", programs=["redis-server", "redis-cli", "timeout"])
     compose = """
-x-base: &base {image: planc-test-compose, stop_grace_period: 1s}
+x-base: &base {image: planc-test-shared, stop_grace_period: 1s}
 services:
   guest:
     <<: *base

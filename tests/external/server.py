@@ -5,6 +5,7 @@ Usage: server.py ADDRESS PORT [CERTIFICATE]. It prints its port when it listens.
 
 from __future__ import annotations
 
+import base64
 import json
 import ssl
 import sys
@@ -13,6 +14,8 @@ from collections import deque
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
+TOKEN = "k7Qw2Lm9-canary"
+BASIC = base64.b64encode(f"user:{TOKEN}".encode()).decode()
 LOCK = threading.Lock()
 REGISTERS: dict[str, Any] = {}
 ELEMENTS: list[Any] = []
@@ -67,7 +70,12 @@ class Handler(BaseHTTPRequestHandler):
         with LOCK:
             value = apply(self.command, path, json.loads(sent) if sent else None)
         body = json.dumps({"value": value}).encode()
-        self.send_response(307 if path[0] == "redirect" else 200)
+        status = 307 if path[0] == "redirect" else 200
+        if path[0] == "private":
+            shown = self.headers.get("Authorization", "")
+            status = 200 if shown in (f"Bearer {TOKEN}", f"Basic {BASIC}") else 401
+            body = json.dumps({"value": shown}).encode()
+        self.send_response(status)
         self.send_header("Location", f"http://{path[-1]}/")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()

@@ -47,6 +47,17 @@ def test_a_failed_hook_is_undone_and_inconclusive(project: Project) -> None:
     assert Path("undone").exists()
 
 
+def test_a_relative_command_is_a_script_of_the_project(project: Project) -> None:
+    Path("bin").mkdir()
+    Path("bin/mode").write_text('#!/bin/sh\necho "$1" >>calls\n')
+    Path("bin/mode").chmod(0o755)
+    hook = 'extend staging { hook mode exec "./bin/mode on" undo exec "bin/mode off" }'
+    project.write("inject mode into n1; expect ready(n1)", hook)
+    summary = project.run()
+    assert summary.verdict == "passed", summary.because
+    assert Path("calls").read_text() == "on\noff\n"
+
+
 def test_a_failed_undo_is_an_error(project: Project) -> None:
     hook = 'extend staging { hook sticky exec "true" undo exec "false" }'
     project.write("inject sticky into n1; expect ready(n1)", hook)

@@ -54,7 +54,7 @@ PLANC = frozenset(
         "for_good", "on_port", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
-        "compose", "for_values", "library", "inject", "quantity", "sql", "param",
+        "compose", "for_values", "library", "inject", "quantity", "sql", "param", "env",
     }
 )  # fmt: skip
 """The allowed functions of `planc_runtime.api`."""

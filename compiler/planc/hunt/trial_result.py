@@ -42,6 +42,7 @@ _IDLE_FAULTS = frozenset(
 """The reasons that only say that a generated fault has missed."""
 _LACK_OF_LOAD = frozenset(
     {ResultKind.VACUOUS, ResultKind.WORKLOAD_IDLE, ResultKind.WORKLOAD_UNANSWERED}
+    | {ResultKind.WORKLOAD_REJECTED}
 )
 """The results that a repetition with more load may replace without hiding a defect."""
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 _USE_NODE_CERTIFICATE = (
     "start the server with {tls.cert} and {tls.key}, which are valid for its node's name and "
-    "addresses"
+    "addresses; for a server that planc does not start, name its authority in SSL_CERT_FILE and "
+    "use the address that its certificate is for"
 )
 _TLS_FIXES = {
     "the server's certificate": _USE_NODE_CERTIFICATE,

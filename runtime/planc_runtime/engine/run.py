@@ -34,6 +34,7 @@ from planc_runtime.interfaces.backend import (
     World,
 )
 from planc_runtime.plan.entities import uses_compose
+from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.redaction import Redactor
@@ -75,6 +76,7 @@ def run_scenario(
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
             config, redactor = with_stacks(config, summary)
+        config = _with_redacted_progress(config, redactor)
         measured = coverage and coverage.running(summary)
         with measured or nullcontext(), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary))
@@ -89,12 +91,25 @@ def run_scenario(
         certificates.remove_keys(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
+        redactor.add(secret_values())
         redactor.folder(folder)
         if coverage is not None:
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
                 coverage.store()
     return (ScenarioSummary.read(folder) if redactor else summary), folder
+
+
+def _with_redacted_progress(config: ScenarioConfig, redactor: Redactor) -> ScenarioConfig:
+    if (listener := config.options.progress) is None:
+        return config
+
+    def report(event: Any) -> None:
+        # The body of a scenario may name further variables while it runs.
+        redactor.add(secret_values())
+        listener(redactor.data(event) if redactor else event)
+
+    return replace(config, options=replace(config.options, progress=report))
 
 
 def _coverage_of(

@@ -84,8 +84,10 @@ from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.queue_drain import QueueDrain
 from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -241,6 +243,9 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     on_injected = controls.fault_injected
     rollouts = Rollouts(config, topology, context, faults, waiter, on_injected)
     upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
+    is_running_system = isinstance(world, InjectsThroughHooks)
+    # The first fault depends on the responses that a load has received so far.
+    oplog.is_watched |= is_running_system and bool(fault_kinds_in(config.declaration.body))
     injectors = partial(
         FaultInjector,
         topology,
@@ -251,6 +256,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         steps.take,
         controls.fault_injected,
         upgrader,
+        before_fault=inconclusive.rejected_load.withhold_fault if is_running_system else None,
     )
 
     # Start-up.

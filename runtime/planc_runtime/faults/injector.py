@@ -93,7 +93,9 @@ class FaultInjector:
         upgrades: Upgrades,
         spawn: Spawn | None = None,
         until: float = math.inf,
+        before_fault: Callable[[], Awaitable[None]] | None = None,
     ):
+        self._before_fault = before_fault
         self._topology = topology
         self._context = context
         self._pending = pending
@@ -275,6 +277,9 @@ class FaultInjector:
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
+        if self._before_fault is not None:
+            entry.progress = "it was waiting for a request to succeed"
+            await self._before_fault()
         entry.progress = "it was waiting for its target"
         try:
             targets = await resolve_targets(fault, self._context, self._topology, rng)

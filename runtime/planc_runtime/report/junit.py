@@ -18,7 +18,7 @@ from junit_xml import TestCase, TestSuite
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.report.model import PlanReport, ScenarioReport
-from planc_runtime.report.plain_text import describe, in_short
+from planc_runtime.report.plain_text import describe, idle_faults, in_short
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
@@ -133,6 +133,7 @@ def _scenario_properties(summary: ScenarioSummary) -> dict[str, str]:
         "severity": summary.severity,
         "covers": ", ".join(summary.covers),
         "power": ", ".join(_powers(summary)),
+        **({"idle faults": idle_faults(summary)} if summary.idle_faults else {}),
     }
 
 

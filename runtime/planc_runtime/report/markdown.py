@@ -16,7 +16,7 @@ from planc_runtime.report.case_comparison_tables import Line, Table, tables
 from planc_runtime.report.coverage_table import CoverageTable
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
-from planc_runtime.report.plain_text import describe, in_short, seconds, totals
+from planc_runtime.report.plain_text import describe, idle_faults, in_short, seconds, totals
 from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.quality_gate_results import GateResults
@@ -176,7 +176,11 @@ def _severity(severity: str) -> str:
 
 def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
     yield from (f"### {escape(plan.title)}", "", f"{code(plan.source)}", "")
-    shown = [each for each in plan.scenarios if level.is_success or not each.is_success]
+    shown = [
+        each
+        for each in plan.scenarios
+        if level.is_success or not each.is_success or each.summary.idle_faults
+    ]
     if shown:
         yield from (
             "| | scenario | backend, seed | time | because |",
@@ -215,13 +219,14 @@ def _case(line: Line) -> str:
 
 def _row(scenario: ScenarioReport) -> str:
     summary = scenario.summary
+    idle = f"idle faults, with no effect: {idle_faults(summary)}" if summary.idle_faults else ""
     cells = [
         f"{SIGN[summary.verdict]} {summary.verdict}"
         + (" (unavailable)" if summary.skip == "unavailable" else ""),
         escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),
-        escape(in_short(summary)),
+        escape(in_short(summary) or idle),
     ]
     return f"| {' | '.join(cells)} |"
 

@@ -44,6 +44,11 @@ def in_short(summary: ScenarioSummary) -> str:
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
 
 
+def idle_faults(summary: ScenarioSummary) -> str:
+    """List the faults that had no effect under `allow idle-faults`, with their lines."""
+    return sanitize("; ".join(f"{each.text} ({each.line})" for each in summary.idle_faults))
+
+
 def more_details(summary: ScenarioSummary) -> str:
     """Return the rest of the reason, such as the end of a log, a stack trace or other exits."""
     first, rest = _split_reason(summary)

@@ -31,9 +31,14 @@ _STRUCTURAL_KEYS = frozenset(
 
 class Redactor:
     def __init__(self, values: Iterable[str] = ()) -> None:
-        forms = {form for value in values for form in _encodings(value)}
+        self._values: set[str] = set()
         self._by_head: dict[bytes, list[bytes]] = {}
-        for form in forms:
+        self.add(values)
+
+    def add(self, values: Iterable[str]) -> None:
+        new = set(values) - self._values
+        self._values |= new
+        for form in {form for value in new for form in _encodings(value)}:
             self._by_head.setdefault(form[:_HEAD], []).append(form)
 
     def __bool__(self) -> bool:

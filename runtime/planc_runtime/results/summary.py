@@ -172,6 +172,8 @@ class ScenarioSummary(Record):
     """The command that repeats exactly this run."""
     expectations: list[ExpectationSummary] = Field(default_factory=list)
     faults: list[FaultSummary] = Field(default_factory=list)
+    idle_faults: list[StatementSummary] = Field(default_factory=list)
+    """The faults that had no effect, in a scenario with `allow idle-faults`."""
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
     conditions: list[str] = Field(default_factory=list)

@@ -73,8 +73,7 @@ def check(file: File) -> Iterator[Finding]:
             yield Finding(
                 text.span,
                 f"this looks like {description}",
-                help='load it at run time with `python "module:name"()` or in a Python '
-                "client, and treat this one as leaked",
+                help='read it at run time with "{env.NAME}", and treat this one as leaked',
             )
 
 

@@ -20,6 +20,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, HostCommand, World
 from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
 
 _MAX_OUTPUT = 1 << 20
@@ -83,6 +84,8 @@ class NodeCommands:
         program_path = program_of(node.service, name, self.config.root)
         if os.sep not in program_path or node.launch is None:
             return program_path
+        if isinstance(self.world, InjectsThroughHooks):
+            return program_path  # The node has no directory, and the command runs in the project.
         if os.path.isabs(program_path) or not Path(program_path).exists():
             return program_path
         if node.launch.cwd is not None:

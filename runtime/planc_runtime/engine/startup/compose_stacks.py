@@ -45,11 +45,8 @@ def with_stacks(
     for stack in stacks.values():
         summary.remarks += _unset_variables(stack, config.root)
         summary.remarks += _unused_files(stack, config.root)
-    redactor, options = _redactor(stacks, config), config.options
-    if redactor and (listener := options.progress):
-        options = replace(options, progress=lambda event: listener(redactor.data(event)))
     declaration = replace(declaration, clusters=clusters)
-    return replace(config, declaration=declaration, options=options), redactor
+    return replace(config, declaration=declaration), _redactor(stacks, config)
 
 
 def _redactor(stacks: Stacks, config: ScenarioConfig) -> Redactor:

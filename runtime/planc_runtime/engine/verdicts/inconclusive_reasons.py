@@ -16,6 +16,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
+from planc_runtime.engine.verdicts.rejected_load import RejectedLoad
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
@@ -55,16 +56,23 @@ class InconclusiveReasons:
     absent_keys: AbsentKeys
     overload_check: OverloadCheck
 
+    @property
+    def rejected_load(self) -> RejectedLoad:
+        return RejectedLoad(self.oplog, self.phases, self.faults)
+
     def reasons(self) -> Iterator[Reason]:
         """Yield each reason why a pass would not be trustworthy."""
         yield from self._omissions()
         yield from self._nothing_evaluated()
         yield from self._missed_faults()
-        if not self.config.declaration.idle_faults:
+        if not self._allows_idle_faults():
             for record in self.ineffective_faults():
                 text = f"`{record.name}` had no effect: {record.effect}"
                 yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
         yield from self._unanswered_workloads()
+        if self.rejected_load.tested_nothing(self.recorder.summary.expectations):
+            for text in self.rejected_load.descriptions():
+                yield Reason(kind=ResultKind.WORKLOAD_REJECTED, text=text)
         yield from self._missing_columns()
         for text in self.absent_keys.inconclusive_reasons():
             yield Reason(kind=ResultKind.KEY_NEVER_FOUND, text=text)
@@ -98,6 +106,16 @@ class InconclusiveReasons:
                 record = faults[0].record
                 text = f"`{record.name}` was {record.hold.value}: {record.proof}"
                 yield Reason(kind=ResultKind.FAULT_NOT_APPLIED, line=record.line, text=text)
+
+    def _allows_idle_faults(self) -> bool:
+        """Return whether the plan's `allow idle-faults` applies.
+
+        If all faults were idle and the scenario expects nothing, a pass would rest on nothing.
+        """
+        if not self.config.declaration.idle_faults:
+            return False
+        expects = any(e.concern is not Concern.STEP for e in self.recorder.summary.expectations)
+        return expects or len(list(self.ineffective_faults())) < len(list(self._by_statement()))
 
     def ineffective_faults(self) -> Iterator[FaultSummary]:
         """Yield the first fault of each statement whose faults were applied but had no effect.

@@ -306,6 +306,7 @@ class ScenarioOutcome:
             summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
         self._mention_expected_exits()
         self._mention_faults(step_failed=step_failed)
+        self._mention_rejected_load()
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.because += f"\n{node.name} was not ready: {node.failed_probe}"
@@ -366,8 +367,20 @@ class ScenarioOutcome:
             last = faults[-1].record
             summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
         if self.config.declaration.idle_faults:
-            idle = [f"`{each.name}`" for each in self.inconclusive.ineffective_faults()]
-            summary.remarks += [f"no effect, as allowed: {', '.join(idle)}"] if idle else []
+            summary.idle_faults = [
+                StatementSummary(line=each.line, text=each.name)
+                for each in self.inconclusive.ineffective_faults()
+            ]
+            if not any(each.kind is ResultKind.FAULT_WITHOUT_EFFECT for each in summary.reasons):
+                idle = ", ".join(f"`{each.text}`" for each in summary.idle_faults)
+                # The terminal shows only the first remarks.
+                summary.remarks[:0] = [f"no effect, as allowed: {idle}"] if idle else []
+
+    def _mention_rejected_load(self) -> None:
+        """Name the responses of a workload without any success, unless the verdict does."""
+        summary = self.recorder.summary
+        described = self.inconclusive.rejected_load.descriptions()
+        summary.remarks[:0] = [text for text in described if text not in summary.because]
 
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""

@@ -1,0 +1,105 @@
+"""Tokens from the environment, and loads that a server rejects."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.engine.verdicts import rejected_load
+
+from .conftest import Project
+from .server import BASIC, TOKEN
+
+pytestmark = pytest.mark.process
+
+BEARER = 'header Authorization "Bearer {env.API_TOKEN}"'
+FAULT = "inject maintenance into n1"
+
+
+def private(credentials: str = BEARER, option: str = "") -> str:
+    """Declare a client whose responses repeat its credentials."""
+    return f"""
+client api over http {{
+  read(k) GET "/private/{{k}}" {option} returns json.value
+  {credentials}
+}}
+workload readers on staging {{
+  client api
+  think 10ms
+}}"""
+
+
+@pytest.mark.parametrize(
+    "declarations", [private(), private('auth "user" "{env.API_TOKEN}"'), private("", BEARER)],
+    ids=["client", "basic", "operation"],
+)  # fmt: skip
+def test_a_token_is_sent_and_reaches_no_file(
+    declarations: str, project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("API_TOKEN", f"{TOKEN}\n")
+    body = 'run readers for 200ms; expect availability == 100%; let v = call api.read("a")'
+    project.write(f'{body}; expect v == "hidden"', declarations)
+    summary = project.run()
+    assert [each.result for each in summary.expectations] == ["passed", "failed"], summary.because
+    assert "********" in summary.because
+    files = [each for each in Path().rglob("*") if each.is_file()]
+    assert any("history" in each.name for each in files)
+    for file in files:
+        assert b"canary" not in file.read_bytes(), file
+        assert BASIC[8:20].encode() not in file.read_bytes(), file
+
+
+@pytest.mark.parametrize("declarations", [private(), private("", BEARER)], ids=["client", "op"])
+def test_a_missing_variable_is_named(
+    declarations: str, project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("API_TOKEN", "")
+    project.write(f"{FAULT} for 10ms; run readers for 200ms; expect ready(n1)", declarations)
+    summary = project.run()
+    assert summary.verdict == "error"
+    assert "API_TOKEN=... planc run" in summary.because
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        f"run readers for 20s {{ {FAULT} }}",
+        f"run readers for 200ms; {FAULT}",
+        "run readers for 200ms",
+    ],
+)
+def test_a_rejected_load_is_inconclusive_and_gets_no_fault(
+    body: str, project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("API_TOKEN", "outdated")
+    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 1.0)
+    project.write(f"{body}; expect ready(n1)", private())
+    summary = project.run()
+    assert summary.verdict == "inconclusive"
+    assert "got 401" in summary.because
+    assert project.server.request()["log"] == []
+
+
+def test_a_load_that_works_gets_its_fault(project: Project) -> None:
+    project.write(f"run registers for 1s {{ {FAULT} }}; expect ready(n1)")
+    summary = project.run()
+    assert summary.verdict == "passed", summary.because
+    assert len(summary.faults) == 1
+
+
+@pytest.mark.parametrize(
+    ("body", "verdict"),
+    [
+        ("run readers for 200ms; expect error rate == 100%", "passed"),
+        ("run readers, registers for 200ms; expect ready(n1)", "passed"),
+        ("run readers for 200ms; expect availability > 99%", "failed"),
+    ],
+)
+def test_rejections_that_do_not_decide_the_verdict_are_a_remark(
+    body: str, verdict: str, project: Project
+) -> None:
+    project.write(body, private(""))
+    summary = project.run()
+    assert summary.verdict == verdict, summary.because
+    assert "got 401" in summary.remarks[0]
