@@ -81,6 +81,16 @@ def test_a_rejected_load_is_inconclusive_and_gets_no_fault(
     assert project.server.request()["log"] == []
 
 
+def test_a_load_that_would_get_its_own_processes_is_watched_too(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 1.0)
+    declarations = private("").replace("think 10ms", "think 10ms\n  clients 4\n  processes 2")
+    project.write(f"run readers for 3s {{ {FAULT} }}; expect ready(n1)", declarations)
+    assert "no fault was injected" in project.run().because
+    assert project.server.request()["log"] == []
+
+
 def test_a_load_that_works_gets_its_fault(project: Project) -> None:
     project.write(f"run registers for 1s {{ {FAULT} }}; expect ready(n1)")
     summary = project.run()

@@ -245,7 +245,10 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
     is_running_system = isinstance(world, InjectsThroughHooks)
     # The first fault depends on the responses that a load has received so far.
-    oplog.is_watched |= is_running_system and bool(fault_kinds_in(config.declaration.body))
+    body = config.declaration.body
+    oplog.is_watched |= is_running_system and bool(
+        fault_kinds_in(body) or "inject" in names_in(body)
+    )
     injectors = partial(
         FaultInjector,
         topology,

@@ -53,7 +53,7 @@ MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
     """,
     good="""
     scenario "it is closed to strangers" {
-      let token = python "tokens:of_the_tester"()
+      let token = env.API_TOKEN
       let address = url(any 1 of store, http)
       let reply = http GET "{address}/a" header Authorization "Bearer {token}"
       expect reply.status == 200
