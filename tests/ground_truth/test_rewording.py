@@ -31,6 +31,7 @@ TEXTS = [
 """A text that means nothing, and texts that earlier releases reacted to."""
 
 IDLE = "fault_without_effect"
+REJECTED = "workload_rejected"
 EXPECTED = {
     # The verdict of a run, its kinds with their symptoms, and the verdict in a hunt.
     "idle_fault": ("inconclusive", [IDLE], "passed"),
@@ -44,8 +45,12 @@ EXPECTED = {
     "refused_connections": ("passed", [], "passed"),
     "key_lost_in_a_flow": ("failed", ["check lost"], "failed"),
     "false_expect_in_a_flow": ("failed", ["check"], "failed"),
-    "thin_history": ("inconclusive", ["vacuous"], "inconclusive"),
-    "thin_history_and_corrupt_reads": ("inconclusive", ["vacuous", "undecodable"], "inconclusive"),
+    "thin_history": ("inconclusive", ["vacuous", REJECTED], "inconclusive"),
+    "thin_history_and_corrupt_reads": (
+        "inconclusive",
+        ["vacuous", REJECTED, "undecodable"],
+        "inconclusive",
+    ),
     "call_times_out": ("passed", [], "passed"),
     "failed_step": ("failed", ["step"], "inconclusive"),
     "exception_in_python": ("failed", ["user_code OSError"], "failed"),
