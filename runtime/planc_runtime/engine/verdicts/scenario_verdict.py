@@ -293,7 +293,7 @@ class ScenarioOutcome:
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
         found = (*self.inconclusive.reasons(), *unreached)
-        reasons = list({str(each): each for each in found}.values())
+        reasons = list({(each.kind, str(each)): each for each in found}.values())
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED
