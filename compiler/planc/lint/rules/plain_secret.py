@@ -53,7 +53,7 @@ MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
     """,
     good="""
     scenario "it is closed to strangers" {
-      let token = python "tokens:of_the_tester"()
+      let token = env.API_TOKEN
       let address = url(any 1 of store, http)
       let reply = http GET "{address}/a" header Authorization "Bearer {token}"
       expect reply.status == 200
@@ -73,8 +73,7 @@ def check(file: File) -> Iterator[Finding]:
             yield Finding(
                 text.span,
                 f"this looks like {description}",
-                help='load it at run time with `python "module:name"()` or in a Python '
-                "client, and treat this one as leaked",
+                help='read it at run time with "{env.NAME}", and treat this one as leaked',
             )
 
 
