@@ -213,6 +213,8 @@ class ScenarioSummary(Record):
     expectations: list[ExpectationSummary] = Field(default_factory=list)
     faults: list[FaultSummary] = Field(default_factory=list)
     exits: list[ExitSummary] = Field(default_factory=list)
+    idle_faults: list[StatementSummary] = Field(default_factory=list)
+    """The faults that had no effect, in a scenario with `allow idle-faults`."""
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
     conditions: list[str] = Field(default_factory=list)
