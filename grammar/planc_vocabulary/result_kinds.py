@@ -53,6 +53,7 @@ class ResultKind(StrEnum):
     NODE_NOT_ASKED = "node_not_asked"
     WORKLOAD_IDLE = "workload_idle"
     WORKLOAD_UNANSWERED = "workload_unanswered"
+    WORKLOAD_REJECTED = "workload_rejected"
     MISSING_COLUMN = "missing_column"
     KEY_NEVER_FOUND = "key_never_found"
     UNDECODABLE = "undecodable"
