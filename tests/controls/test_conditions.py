@@ -117,7 +117,7 @@ def test_idempotency_must_notice_a_retry_that_is_applied_again(tmp_path):
         call place(v)
       }"""
     body = """run traffic for 1s
-      expect every acknowledged api.place per v appears at most once in call api.orders() within 1s"""
+    expect every acknowledged api.place per v appears at most once in call api.orders() within 1s"""
     template = plan("conditional", client, "rate 20/s\n mix twice 100%", body)
 
     found = conditional(tmp_path, template, ["duplicated-retries"])

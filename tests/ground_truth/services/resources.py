@@ -15,7 +15,9 @@ class Resources(Service):
         if not self.has("healthy") and self.is_due():
             self.expose()
         if self.has("leaks_files"):
-            self.leaked.append(os.open(self.node.data / "journal", os.O_RDONLY))
+            # A defect that acts on few requests must leak enough to exceed the same limit.
+            for _ in range(5 if self.condition else 1):
+                self.leaked.append(os.open(self.node.data / "journal", os.O_RDONLY))
         if self.has("leaks_memory"):
             self.leaked.append(os.urandom(400_000))
         if self.has("leaks_much_memory"):
