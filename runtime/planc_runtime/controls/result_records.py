@@ -16,7 +16,7 @@ from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.conditions import CONDITIONS, RETRY, SOMETIMES, label_of
 
 _ENOUGH_EFFECTS = 5
-"""A rare defect that acted less often can be missed by chance, which says nothing of the plan."""
+"""A rare defect that acted less often can be missed at random, which says nothing of the plan."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +93,7 @@ def _why_idle(defect: Defect) -> str:
 def _too_rare(defect: Defect) -> str:
     count = len(defect.effects)
     if defect.settings.when in (RETRY, SOMETIMES) and 0 < count < _ENOUGH_EFFECTS:
-        return f"the defect acted on only {count} of the requests, so it may be missed by chance"
+        return f"the defect acted on only {count} of the requests, which is too few to judge the plan"
     return ""
 
 
