@@ -93,7 +93,9 @@ def _why_idle(defect: Defect) -> str:
 def _too_rare(defect: Defect) -> str:
     count = len(defect.effects)
     if defect.settings.when in (RETRY, SOMETIMES) and 0 < count < _ENOUGH_EFFECTS:
-        return f"the defect acted on only {count} of the requests, which is too few to judge the plan"
+        return (
+            f"the defect acted on only {count} of the requests, which is too few to judge the plan"
+        )
     return ""
 
 
