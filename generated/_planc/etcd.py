@@ -122,6 +122,7 @@ etcd = planc.service(
 kv = planc.client(
     "kv",
     over="http",
+    folder="@planc",
     port="client",
     operations=[
         planc.operation(
@@ -196,6 +197,7 @@ kv = planc.client(
 serializable_kv = planc.client(
     "serializable_kv",
     over="http",
+    folder="@planc",
     port="client",
     operations=[
         planc.operation(
@@ -234,6 +236,7 @@ serializable_kv = planc.client(
 admin = planc.client(
     "admin",
     over="http",
+    folder="@planc",
     port="client",
     operations=[
         planc.operation(

@@ -8,6 +8,7 @@ import planc_runtime.api as planc
 registers = planc.client(
     "registers",
     over="sql",
+    folder="@planc",
     python="pymysql:connect",
     port="sql",
     operations=[
@@ -56,6 +57,7 @@ registers = planc.client(
 counters = planc.client(
     "counters",
     over="sql",
+    folder="@planc",
     python="pymysql:connect",
     port="sql",
     operations=[
@@ -278,6 +280,7 @@ mysql = planc.service(
 sessions = planc.client(
     "sessions",
     over="sql",
+    folder="@planc",
     python="pymysql:connect",
     port="sql",
     connect={

@@ -8,6 +8,7 @@ import planc_runtime.api as planc
 registers = planc.client(
     "registers",
     over="sql",
+    folder="@planc",
     python="psycopg:connect",
     port="sql",
     operations=[
@@ -56,6 +57,7 @@ registers = planc.client(
 lists = planc.client(
     "lists",
     over="sql",
+    folder="@planc",
     python="psycopg:connect",
     port="sql",
     operations=[
@@ -102,6 +104,7 @@ lists = planc.client(
 counters = planc.client(
     "counters",
     over="sql",
+    folder="@planc",
     python="psycopg:connect",
     port="sql",
     operations=[
@@ -242,6 +245,7 @@ postgres = planc.service(
 sessions = planc.client(
     "sessions",
     over="sql",
+    folder="@planc",
     python="psycopg:connect",
     port="sql",
     connect={
@@ -257,6 +261,7 @@ sessions = planc.client(
 admin = planc.client(
     "admin",
     over="sql",
+    folder="@planc",
     python="psycopg:connect",
     port="sql",
     operations=[planc.operation("promote", [], planc.query("select pg_promote()"))],

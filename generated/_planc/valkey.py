@@ -204,6 +204,7 @@ shard = planc.service(
 kv = planc.client(
     "kv",
     over="redis",
+    folder="@planc",
     port="redis",
     operations=[
         planc.operation(
@@ -227,6 +228,7 @@ kv = planc.client(
 sharded_kv = planc.client(
     "sharded_kv",
     over="redis",
+    folder="@planc",
     port="redis",
     operations=[
         planc.operation(
@@ -249,6 +251,7 @@ sharded_kv = planc.client(
 sets = planc.client(
     "sets",
     over="redis",
+    folder="@planc",
     port="redis",
     operations=[
         planc.operation(
@@ -287,6 +290,7 @@ replicated_sets = planc.client(
 sentinel_admin = planc.client(
     "sentinel_admin",
     over="redis",
+    folder="@planc",
     port="sentinel",
     operations=[
         planc.operation("failover", [], planc.redis("SENTINEL", "FAILOVER", "store")),

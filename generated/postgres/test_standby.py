@@ -87,6 +87,7 @@ readers = planc.workload(
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform", name="pages"),
     steps=planc.steps(4, 6, read=1.0),
+    nodes=planc.group(planc.node(db, "n1"), planc.node(db, "n2")),
 )
 
 # > workload readers_of_primary on db {

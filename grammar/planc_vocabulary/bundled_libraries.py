@@ -10,7 +10,9 @@ import os
 
 PREFIX = "planc/"
 """The start of a bundled library's name after `use`."""
-FOLDER = "@planc/"
+BUNDLED_FOLDER = "@planc"
+"""The `folder` of the services and clients that the libraries declare."""
+FOLDER = f"{BUNDLED_FOLDER}/"
 _SUFFIX = ".plan"
 _ALIASES = {"mysql": "mariadb"}
 """Further names of a library that serves several products."""

@@ -24,6 +24,8 @@ class ResultKind(StrEnum):
     """A subscriber missed messages before it had a position, and no fault explains that."""
     UNSTABLE = "unstable"
     """A difference between two changing sources kept returning."""
+    FIELDS_NOT_COMPARED = "fields_not_compared"
+    """One of two sources lacked fields of the other, and the plan does not exclude them."""
     NOT_REJECTED = "not_rejected"
     """A call that had to fail did not succeed, but the service did not reject it either."""
     STEP = "step"
@@ -54,6 +56,7 @@ class ResultKind(StrEnum):
     WORKLOAD_UNANSWERED = "workload_unanswered"
     MISSING_COLUMN = "missing_column"
     KEY_NEVER_FOUND = "key_never_found"
+    SESSION_LOST = "session_lost"
     UNDECODABLE = "undecodable"
 
     UNKNOWN = "unknown"

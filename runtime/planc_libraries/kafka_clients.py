@@ -23,6 +23,7 @@ from planc_libraries.kafka_connection import (
     Connection,
     check,
 )
+from planc_libraries.message_encoding import decode, encode
 from planc_runtime.clients.python import Refused
 
 NOT_APPENDED = (10, 18, 19, 21, 29, 87)
@@ -56,7 +57,7 @@ class Topic:
 
     async def add(self, element: Any) -> None:
         batch = BatchBuilder(_BATCH_BYTES, 0)
-        batch.append(timestamp=None, key=None, value=json.dumps(element).encode())
+        batch.append(timestamp=None, key=None, value=encode(element))
         request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [(TOPIC, [(0, batch._build())])])
         await before_request(self._find_leader())
         response = await self._connection.send(request, expect_response=self._acks != 0)
@@ -85,7 +86,7 @@ class Topic:
             while records.has_next():
                 batch = records.next_batch()
                 if not batch.is_control_batch:
-                    found += [_value(each.value) for each in batch if each.offset >= offset]
+                    found += [decode(each.value) for each in batch if each.offset >= offset]
                 offset = batch.next_offset
         return found
 
@@ -117,12 +118,3 @@ class Topic:
         [(_, code, message)] = (await self._connection.send(request)).topic_errors
         if code not in (0, _TOPIC_EXISTS):
             raise Refused(message or for_code(code).message)
-
-
-def _value(data: bytes | None) -> Any:
-    """Decode a record. One that another producer wrote may not be JSON."""
-    text = (data or b"").decode("utf-8", "replace")
-    try:
-        return json.loads(text)
-    except ValueError:
-        return text

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from base64 import b64decode
 from typing import Any
 
 import nats
@@ -11,12 +12,16 @@ from nats.errors import Error as NatsError
 from nats.js.api import StorageType, StreamConfig
 from nats.js.errors import APIError, NotFoundError, ServerError, ServiceUnavailableError
 
+from planc_libraries.message_encoding import decode, encode
 from planc_runtime.clients.credentials import option
 
 RECOVERY_POLLS = 20
 """The number of polls, 250 ms apart, after which an unknown stream counts as lost."""
 _NOT_CLUSTERED = 10074
 """The error code for several replicas on a server that is not in a cluster."""
+_NO_MESSAGE = 10037
+_WINDOW = 256
+"""The requests that a read has in flight. A server drops all requests if 10,000 are waiting."""
 
 
 class Stream:
@@ -56,34 +61,44 @@ class Stream:
     async def add(self, element: Any) -> None:
         """Publish a message and wait until a majority of the replicas has stored it."""
         js = (await self._connected()).jetstream(timeout=2)
-        await js.publish(self.name, str(element).encode())
+        await js.publish(self.name, encode(element))
 
     async def read(self) -> list[Any]:
         """Read all messages of the stream from its leader, in order.
 
-        A stream that is permanently lost has no messages.
+        A sequence number without a message is skipped, so that the checkers see the loss. A stream
+        that is permanently lost has no messages.
         """
-        js = (await self._connected()).jetstream(timeout=5)
+        connection = await self._connected()
+        js = connection.jetstream(timeout=5)
         try:
-            found = []
-            for number in range(1, await self._last(js) + 1):
-                message = await js.get_msg(self.name, number)
-                found.append(_value((message.data or b"").decode()))
-            return found
+            if (before := await self._info(js)) is None:
+                return []
+            numbers = range(max(1, before.state.first_seq), before.state.last_seq + 1)
+            bodies = await _bodies(connection, self.name, numbers)
+            # A new leader may not have applied all messages yet, which would look like a gap.
+            if len(bodies) < len(numbers) and _leader(await self._info(js)) != _leader(before):
+                raise ConnectionError("the stream's leader changed during the read")
         except APIError as error:
             raise ConnectionError(str(error)) from error
+        return [decode(bodies[number]) for number in sorted(bodies)]
 
-    async def _last(self, js: Any) -> int:
-        """Return the sequence number of the last message.
+    async def _info(self, js: Any) -> Any:
+        """Return the leader's description of the stream, or None if the stream does not exist.
 
         Servers that have just started may not yet know which streams exist.
         """
         for _ in range(RECOVERY_POLLS):
             try:
-                return int((await js.stream_info(self.name)).state.last_seq)
+                info = await js.stream_info(self.name)
             except NotFoundError:
                 await asyncio.sleep(0.25)
-        return 0
+                continue
+            # Without a leader, any replica responds with its own state.
+            if info.config.num_replicas > 1 and not _leader(info):
+                raise ConnectionError("the stream has no leader")
+            return info
+        return None
 
     async def close(self) -> None:
         if self._nats is not None:
@@ -118,12 +133,36 @@ class MemoryStream(Stream):
         return 1
 
 
+def _leader(info: Any) -> str | None:
+    return info.cluster.leader if info is not None and info.cluster is not None else None
+
+
+async def _bodies(connection: Any, stream: str, numbers: range) -> dict[int, bytes]:
+    """Return the messages that exist, by sequence number.
+
+    A consumer or a direct get would be faster, but any replica may serve those.
+    """
+    inbox, found = connection.new_inbox(), {}
+    replies = await connection.subscribe(inbox)
+    try:
+        for start in range(0, len(numbers), _WINDOW):
+            window = numbers[start : start + _WINDOW]
+            for number in window:
+                request = b'{"seq":%d}' % number
+                await connection.publish(f"$JS.API.STREAM.MSG.GET.{stream}", request, inbox)
+            for _ in window:
+                if not (data := (await replies.next_msg(timeout=5)).data):
+                    raise ConnectionError("no server responds for the stream")
+                reply = json.loads(data)
+                if "message" in reply:
+                    found[reply["message"]["seq"]] = b64decode(reply["message"].get("data", ""))
+                elif reply["error"].get("err_code") != _NO_MESSAGE:
+                    raise ConnectionError(reply["error"].get("description"))
+    finally:
+        if connection.is_connected:
+            await replies.unsubscribe()
+    return found
+
+
 async def _ignore(error: Exception) -> None:
     """Errors are reported by the operations themselves."""
-
-
-def _value(text: str) -> Any:
-    try:
-        return json.loads(text)
-    except ValueError:
-        return text

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
@@ -17,6 +16,7 @@ from aio_pika.exceptions import (
 )
 
 from planc_libraries.async_connections import before_request
+from planc_libraries.message_encoding import decode, encode
 from planc_runtime.clients.credentials import of_rabbitmq
 from planc_runtime.clients.python import Refused
 
@@ -52,7 +52,7 @@ class Queue:
     async def enqueue(self, message: Any) -> None:
         """Publish a message. After a negative confirm, the queue may still have it."""
         mode = 2 if self._endpoint.params.get("persistent", True) else 1
-        body = aio_pika.Message(json.dumps(message).encode(), delivery_mode=mode)
+        body = aio_pika.Message(encode(message), delivery_mode=mode)
         channel, _ = await before_request(self._open(), *_MISCONFIGURED)
         try:
             await channel.default_exchange.publish(body, QUEUE, mandatory=True)
@@ -68,11 +68,7 @@ class Queue:
         # The message was delivered even if this fails, and the server then delivers it again.
         with suppress(Exception):
             await message.ack()
-        text = message.body.decode("utf-8", "replace")
-        try:
-            return json.loads(text)
-        except ValueError:
-            return text
+        return decode(message.body)
 
     async def close(self) -> None:
         connection, self._connection, self._declared = self._connection, None, None

@@ -72,6 +72,7 @@ from planc_runtime.plan.builtin_functions import (
     unique_key,
     upper,
     url,
+    without,
 )
 from planc_runtime.plan.call_conditions import answers, fails, succeeds, times_out
 from planc_runtime.plan.compose_reference import compose
@@ -520,6 +521,7 @@ __all__ = [
     "version",
     "weight",
     "when",
+    "without",
     "workload",
     "zone",
 ]

@@ -193,6 +193,7 @@ SHOP_EDITS = [
     ('GET "/orders"', 'GET "/orders" returns json[0]'),
     ("json.rows", "json.rows[0]"),
     ("json.rows", "first(json.rows)"),
+    ("json.rows", 'without(json.rows, "amount")'),
     ("by { ref: ref, amount: amount }", "by { ref: ref }"),
     ("by { ref: ref, amount: amount }", "by ref"),
     ("delays, crash with", "delays with"),

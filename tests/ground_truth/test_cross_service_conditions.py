@@ -11,7 +11,6 @@ CLIENT = """place(v) POST "/place" json { value: v }
   orders() GET "/orders" returns json.value
   price(n) GET "/price/{n}" returns json.value
   table() GET "/table" returns json.value
-  rows(k) GET "/rows/{k}" returns json.value
   retried(v) flow {
     call place(v)
     call place(v)
@@ -30,8 +29,8 @@ CASES = {
         "healthy", f"run traffic for 1s\n{PER.replace('exactly', 'at least')}", "passed", "10 of",
     ),
     "a repeat that was never received": (
-        "not_idempotent", f"call api.place(1)\n stop n1\n wait 1s\n"
-        f"expect call api.place(1) fails\n start n1\n{READY}\n{PER}", "inconclusive", "[no_repeat]",
+        "not_idempotent", f"stop n1\n wait 1s\n expect call api.place(1) fails\n start n1\n{READY}\n"
+        f"call api.place(1)\n{PER}", "inconclusive", "[no_repeat]",
     ),
     "repeats in a flow": ("healthy", f"run retries for 1s\n{PER}", "passed", "10 ids repeated"),
     "duplicates in a flow": ("not_idempotent", f"run retries for 1s\n{PER}", "failed", "10 dup"),
@@ -57,16 +56,79 @@ CASES = {
     "every second read": ("healthy", PRICE.format(2), "failed", "except in some reads"),
     "every seventh read": ("healthy", PRICE.format(7), "failed", "except in some reads"),
     "replicas that converge": ("converges", PRICE.format(2), "passed", "agreed on 1 row"),
-    "a field that only the first call has": (
-        "healthy", 'expect call api.rows("a-b-c") agrees with call api.rows("a-b") within 1s',
-        "passed", "only the first call has them: `c`",
-    ),
 }  # fmt: skip
 
 
 @pytest.mark.parametrize(("behaviour", "body", "verdict", "words"), CASES.values(), ids=CASES)
 def test_the_verdict_and_its_reason(tmp_path, behaviour, body, verdict, words):
     template = plan("conditional", CLIENT, LOAD, body, declarations=RETRIES)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+    assert words in reason
+
+
+RECORDS = """payments() GET "/payments" returns json.value
+  ledger() GET "/ledger" returns json.value
+  chosen() GET "/ledger/?fields=id" returns json.value
+  ids() GET "/payments" returns without(json.value, "amount")
+  trimmed() GET "/ledger" returns without(json.value, "note")
+  payment(id) GET "/payment/{id}" returns json.value
+  entry(id) GET "/entry/{id}" returns json.value"""
+AGREES = "expect call api.{} agrees with call api.{} within 1s"
+EACH = AGREES.format("payment(id)", "entry(id) for each id in {}")
+NOT_COMPARED = ("inconclusive", 'without(json, "amount")')
+FIELDS = {
+    "all fields": ("healthy", AGREES.format("payments()", "ledger()"), "passed", "on 2 rows"),
+    "a lost field": ("loses_field", AGREES.format("payments()", "ledger()"), *NOT_COMPARED),
+    "swapped calls": ("loses_field", AGREES.format("ledger()", "payments()"), "failed", "4 rows"),
+    "excluded by name": ("loses_field", AGREES.format("ids()", "ledger()"), "passed", "on 2 rows"),
+    "selected by name": ("loses_field", AGREES.format("payments()", "chosen()"), "passed", "`amount`"),
+    "another field is excluded": (
+        "loses_field", AGREES.format("payments()", "trimmed()"), *NOT_COMPARED,
+    ),
+    "a parameter selects nothing": ("loses_field", EACH.format("[1]"), *NOT_COMPARED),
+    "one key lost a field": ("loses_field", EACH.format("[1, 2]"), "failed", "1 of 2 keys"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("behaviour", "body", "verdict", "words"), FIELDS.values(), ids=FIELDS)
+def test_only_the_plan_can_exclude_a_field(tmp_path, behaviour, body, verdict, words):
+    template = plan("guarded", RECORDS, "mix payments 100%", body)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+    assert words in reason
+
+
+CRASH = "run retries for 3s { at 950ms crash n1 for 1s }"
+OF = PER.replace("per v", "of retries per v")
+BY_CALLS = f"call api.retried(1)\n restart n1\n{READY}"
+REPEATS = {
+    "keys that survive": ("healthy", "", f"{CRASH}\n{PER}", "passed", "3 across a restart"),
+    "a repeat gets 409": ("conflicts", "", f"{CRASH}\n{PER}", "passed", "3 across a restart"),
+    "keys in memory": ("forgets_keys", "", f"{CRASH}\n{PER}", "failed", "3 duplicated"),
+    "of one workload": ("forgets_keys", "", f"{CRASH}\n{OF}", "failed", "3 duplicated"),
+    "calls": ("forgets_keys", "", f"{BY_CALLS}\n{PER}", "failed", "1 duplicated"),
+    "at least once": (
+        "forgets_keys", "", f"{CRASH}\n{PER.replace('exactly', 'at least')}", "passed", "",
+    ),
+    "a session cannot be repeated": (
+        "forgets_keys", "cookies", f"{CRASH}\n{PER}", "inconclusive", "[no_repeat] no id from before",
+    ),
+    "the plan's own repeat": (
+        "healthy", "cookies", f"{BY_CALLS}\n call api.place(1)\n{PER}", "passed", "1 across",
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "setting", "body", "verdict", "words"), REPEATS.values(), ids=REPEATS
+)
+def test_a_repeat_spans_each_restart(tmp_path, behaviour, setting, body, verdict, words):
+    template = plan("guarded", f"{CLIENT}\n{setting}", LOAD, body, declarations=RETRIES)
 
     found, reason = verdict_and_reason(tmp_path, template, behaviour)
 

@@ -1,7 +1,10 @@
-"""`planc init --system NAME` followed by `planc run` passes on the real server."""
+"""`planc init --system NAME` followed by `planc run` passes on the real server, and fails with the
+unsafe value of the starter's setting."""
 
 from __future__ import annotations
 
+import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -10,18 +13,63 @@ import pytest
 
 from planc.scaffold.system_project import starters
 
-pytestmark = [pytest.mark.system, pytest.mark.nightly]
+UNSAFE = {
+    "etcd": ("fsync", "false"),
+    "kafka": ("acks", '"1"'),
+    "mariadb": ("flush_log_at_trx_commit", "0"),
+    "mongodb": ("write_concern", '"1"'),
+    "mysql": ("flush_log_at_trx_commit", "0"),
+    "nats": ("sync_interval", '"2m"'),
+    "postgres": ("synchronous_commit", '"off"'),
+    "rabbitmq": ("queue_type", '"classic"'),
+    "redis": ("appendfsync", '"everysec"'),
+    "valkey": ("appendfsync", '"everysec"'),
+}
 
 
-@pytest.mark.parametrize("system", starters())
-def test_a_starter_passes(system: str, tmp_path: Path) -> None:
+def run_starter(project: Path, system: str, *, unsafe: bool) -> subprocess.CompletedProcess[str]:
     def planc(*arguments: str) -> subprocess.CompletedProcess[str]:
         command = [sys.executable, "-m", "planc", *arguments]
-        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=900)
+        return subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=1500)
 
     if "before the first run" in (hints := planc("init", "--system", system).stdout):
         pytest.skip(hints)
+    if unsafe:
+        plan, (name, value) = project / "plans" / f"{system}.plan", UNSAFE[system]
+        plan.write_text(re.sub(rf"(param {name} = ).*", rf"\g<1>{value}", plan.read_text()))
     done = planc("run")
     if "mysqld is MariaDB" in done.stdout:
         pytest.skip("MySQL is not first on the PATH")
+    return done
+
+
+@pytest.mark.parametrize("system", starters())
+def test_the_setting_of_a_starter_has_an_unsafe_value_that_its_comment_names(system: str) -> None:
+    text = starters()[system].read_text()
+    settings = re.findall(r"^ +param (\w+) =", text, re.MULTILINE)
+
+    assert settings == list(UNSAFE.get(system, ())[:1])
+    assert not settings or re.search(rf"^# With .*{re.escape(UNSAFE[system][1])}", text, re.M)
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+@pytest.mark.parametrize("system", starters())
+def test_a_starter_passes(system: str, tmp_path: Path) -> None:
+    done = run_starter(tmp_path, system, unsafe=False)
+
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+@pytest.mark.parametrize("system", UNSAFE)
+def test_a_starter_fails_with_the_unsafe_value(system: str, tmp_path: Path) -> None:
+    done = run_starter(tmp_path, system, unsafe=True)
+
+    assert done.returncode == 1, done.stdout + done.stderr
+    summaries = tmp_path.glob("reports/*/scenarios/*/summary.json")
+    expectations = (e for path in summaries for e in json.loads(path.read_text())["expectations"])
+    # A server that does not start again shows no loss. Only etcd loses the list of its members too.
+    wanted = {"safety", "liveness"} if system == "etcd" else {"safety"}
+    assert wanted & {e["concern"] for e in expectations if e["result"] == "failed"}, done.stdout

@@ -53,7 +53,7 @@ def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
     names: tuple[str, ...] = ()
     match resolved:
         case m.HttpCall():
-            names, types = (*HTTP_RESULT, "code"), HTTP_TYPES
+            names, types = (*HTTP_RESULT, "code", "error"), HTTP_TYPES
         case m.ExecCall():
             names, types = EXEC_RESULT, EXEC_TYPES
         case m.ClientCall():

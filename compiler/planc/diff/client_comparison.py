@@ -114,6 +114,9 @@ def _is_part(part: Form, whole: Form) -> bool:
             inner = field(part, "value")
         case ("apply", "first" | "last" | "len" | "count", _, (inner,)):
             pass
+        case ("apply", "without", _, (inner, *names)):
+            if whole[:2] == ("apply", "without") and whole[3][0] == inner:
+                return set(whole[3][1:]) < set(names)
         case ("RecordOf", *_) if whole[0] == "RecordOf":
             return set(field(part, "fields")) < set(field(whole, "fields"))
         case _:

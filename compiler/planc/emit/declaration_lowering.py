@@ -31,6 +31,7 @@ Pairs = tuple[tuple[str, m.Expression], ...]
 Assigned = (
     m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.StateMachine | m.Schedule
 )
+from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 
 
 class Declarations:
@@ -197,7 +198,7 @@ class Declarations:
 
     def client(self, node: m.Client) -> list[Argument]:
         args = [Argument(Constant(node.name)), constant("over", node.over)]
-        if node.over in ("python", "exec"):
+        if node.over in ("python", "exec") or node.folder == BUNDLED_FOLDER:
             args.append(constant("folder", node.folder))
         args += constants({"python": node.python, "port": node.port})
         # Errors that only gRPC reflection reveals are reported at the line of their operation.

@@ -57,6 +57,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("max", "any", "any", variadic=True),
         _function("len", "any", "number"),
         _function("distinct", "list", "list"),
+        _function("without", "any text", "any", variadic=True),
         _function("same", "any", "bool", variadic=True),
         _function("first", "list", "any"),
         _function("last", "list", "any"),

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from typing import Any
+
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -12,6 +15,8 @@ class NotSent(Exception):
 
     lasting = False
     """True if a retry on the same node would fail in the same way."""
+    fields: Mapping[str, Any] = {}
+    """What the server said, for the fields of the reply."""
 
     def __init__(self, reason: str, *, silence: bool = False) -> None:
         super().__init__(reason)
@@ -26,6 +31,8 @@ class NoResponse(Exception):
     word = "connection lost"
     """The error that the history records. Plans match every subclass as `connection lost`."""
     error_class = ReplyClass.CONNECTION_LOST
+    fields: Mapping[str, Any] = {}
+    """What the server said, for the fields of the reply."""
 
 
 class Unsendable(NotSent):
@@ -45,6 +52,7 @@ class Rejected(NotSent):
     def __init__(self, status: int) -> None:
         super().__init__(f"the server answered {status}")
         self.status = status
+        self.fields = {"status": status}
         self.word = f"stream refused: {status}"
         self.error_class = class_of_status(status, Outcome.FAIL)
         self.lasting = status < 500

@@ -12,9 +12,10 @@ from typing import Any
 
 from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
+from planc_runtime.clients.login_session import Session, stated_lifetime
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
-from planc_runtime.clients.transport import RedirectingTransport, Transport
+from planc_runtime.clients.transport import RedirectingTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -34,8 +35,12 @@ class Login:
     headers: Callable[[str], Mapping[str, str]]
     needs_token: bool = True
     """False if the login only sets a cookie."""
-    on_rejected: Callable[[], None] = lambda: None
+    clock: Callable[[], float] = lambda: 0.0
+    on_login: Callable[[Session], None] = lambda session: None
+    on_rejected: Callable[[Session, str], None] = lambda session, operation: None
     """Called when a node rejects a session that it did not create for this very request."""
+    earlier_session: Callable[[str], Session | None] = lambda operation: None
+    """Returns the session of another connection that a reading operation must try first."""
 
 
 class LoginFailed(NotSent):
@@ -57,6 +62,8 @@ class TokenAuthTransport:
         # The login client may need a token of its own.
         self._login_transport = transport_of(replace(login.client, jar=spec.jar))
         self._inner: Any = None
+        self._session = Session({}, 0.0, 0.0)
+        """The session of `_inner`."""
         self._nodes: Sequence[Endpoint] = ()
 
     @property
@@ -72,9 +79,31 @@ class TokenAuthTransport:
     async def prepare(self, endpoint: Endpoint) -> None:
         """Log in ahead of time, because servers make password checks deliberately slow."""
         if self._inner is None:
-            self._inner = await self._with_token(endpoint)
+            self._use(await self._log_in(endpoint))
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        earlier = None if self._inner else self._login.earlier_session(operation.name)
+        if earlier is None:
+            return await self._ask(endpoint, operation, scope)
+        self._use(earlier)
+        try:
+            reply: Reply = await self._inner.ask(endpoint, operation, scope)
+            if reply.succeeded:
+                earlier.accepted = self._login.clock()
+                return reply
+        except Rejected:
+            pass
+        except (NotSent, NoResponse):
+            await self._discard()
+            raise
+        # Services refuse an unknown session in many ways, so only a new login shows the cause.
+        await self._discard()
+        reply = await self._ask(endpoint, operation, scope)
+        if reply.succeeded:
+            self._login.on_rejected(earlier, operation.name)
+        return reply
+
+    async def _ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         fresh = self._inner is None
         await self.prepare(endpoint)
         try:
@@ -82,17 +111,18 @@ class TokenAuthTransport:
         except Rejected as refusal:
             if not await self._logged_out(refusal) or fresh:
                 raise
-            self._login.on_rejected()
-            return await self.ask(endpoint, operation, scope)
+            self._login.on_rejected(self._session, operation.name)
+            return await self._ask(endpoint, operation, scope)
         if reply.fields.get("status") not in (UNAUTHORIZED, "UNAUTHENTICATED") or fresh:
+            if reply.succeeded:
+                self._session.accepted = self._login.clock()
             return reply
         # A 401 after a 303 rejects only the follow-up GET. The operation itself took effect.
         applied = getattr(self._inner, "applied", False)
         rejected = not applied and reply.outcome is not Outcome.UNKNOWN
-        self._login.on_rejected()
-        await self._inner.close()
-        self._inner = None
-        return await self.ask(endpoint, operation, scope) if rejected else reply
+        self._login.on_rejected(self._session, operation.name)
+        await self._discard()
+        return await self._ask(endpoint, operation, scope) if rejected else reply
 
     async def subscribe(
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
@@ -104,7 +134,7 @@ class TokenAuthTransport:
             stream: MessageStream = await self._inner.subscribe(endpoint, operation, scope)
         except Rejected as refusal:
             if await self._logged_out(refusal) and not fresh:
-                self._login.on_rejected()
+                self._login.on_rejected(self._session, operation.name)
             raise
         return stream
 
@@ -112,9 +142,18 @@ class TokenAuthTransport:
         """Discard a token that was rejected. Many servers reject every handshake with 403."""
         if refusal.status not in (UNAUTHORIZED, FORBIDDEN):
             return False
-        await self._inner.close()
-        self._inner = None
+        await self._discard()
         return True
+
+    def _use(self, session: Session) -> None:
+        self._session = session
+        self._inner = transport_of(replace(self._spec, headers=session.headers, transport=None))
+        if isinstance(self._inner, RedirectingTransport):
+            self._inner.meet(self._nodes)
+
+    async def _discard(self) -> None:
+        inner, self._inner = self._inner, None
+        await inner.close()
 
     async def drop(self, endpoint: Endpoint) -> None:
         await self._login_transport.drop(endpoint)
@@ -126,7 +165,7 @@ class TokenAuthTransport:
         if self._inner is not None:
             await self._inner.close()
 
-    async def _with_token(self, endpoint: Endpoint) -> Transport:
+    async def _log_in(self, endpoint: Endpoint) -> Session:
         """Log in. Every failure raises NotSent, because the operation itself has not been sent."""
         login = self._login
         operation = login.client.operations[login.operation]
@@ -143,11 +182,10 @@ class TokenAuthTransport:
             )
         if not logged_in:
             raise LoginFailed(self._failure_reason(reply), lasting=reply.outcome is Outcome.FAIL)
-        headers = login.headers(reply.value)
-        transport = transport_of(replace(self._spec, headers=headers, transport=None))
-        if isinstance(transport, RedirectingTransport):
-            transport.meet(self._nodes)
-        return transport
+        now = login.clock()
+        session = Session(login.headers(reply.value), now, now, stated_lifetime(reply))
+        login.on_login(session)
+        return session
 
     def _failure_reason(self, reply: Reply) -> str:
         name = f"{self._login.client.name}.{self._login.operation}"

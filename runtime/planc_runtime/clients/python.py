@@ -36,6 +36,7 @@ _CLOSE_TIMEOUT = 1.0
 """Seconds that a client's instances have to close after the workload ends."""
 _PROGRAMMING_ERRORS = (NameError, ImportError, SyntaxError)
 """Exceptions that indicate a bug in the constructor rather than a network failure."""
+_LOST = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, asyncio.IncompleteReadError)
 
 ExecutorFactory = Callable[[], Executor | None]
 """Creates the executor for one instance's blocking methods. None selects the loop's default."""
@@ -96,9 +97,8 @@ class PythonTransport:
                 raise self._unusable(error) from None
             # The instance may be broken, so the next operation gets a new one.
             await self.drop(endpoint)
-            return Reply(
-                Outcome.UNKNOWN, error=describe_exception(error), error_class=ReplyClass.ERROR
-            )
+            found = ReplyClass.CONNECTION_LOST if isinstance(error, _LOST) else ReplyClass.ERROR
+            return Reply(Outcome.UNKNOWN, error=describe_exception(error), error_class=found)
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the instance for a node in advance. A failure is retried on first use."""

@@ -150,7 +150,9 @@ class RedisTransport:
             try:
                 reply: RedisReply = await connection.ask(encode_command(tuple(words)))
                 if reply.error is not None and NO_PASSWORD not in reply.error:
-                    raise NotSent(reply.error)
+                    refusal = NotSent(reply.error)
+                    refusal.fields = {"status": reply.error.partition(" ")[0]}
+                    raise refusal
             except BaseException as error:
                 # The fast path must not find a connection that is not logged in.
                 self._pool.drop(node)

@@ -182,17 +182,11 @@ class RoutedConnection:
             self._next()
         except NotSent as error:
             of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
-            reply, can_retry = (
-                replace(of_refusal, error=error.word, error_class=error.error_class),
-                True,
-            )
+            reply, can_retry = _explained(of_refusal, error), True
             self._permanent = error.lasting
         except NoResponse as error:
             of_loss = reply_for_error(self._spec, "connection lost", sent=True)
-            reply, can_retry = (
-                replace(of_loss, error=error.word, error_class=error.error_class),
-                False,
-            )
+            reply, can_retry = _explained(of_loss, error), False
             self._next()
         else:
             node = reply.node or endpoint.node
@@ -246,3 +240,7 @@ class RoutedConnection:
 
     def _next(self) -> None:
         self.at = (self.at + 1) % len(self._endpoints)
+
+
+def _explained(reply: Reply, error: NotSent | NoResponse) -> Reply:
+    return replace(reply, error=error.word, error_class=error.error_class, fields={**error.fields})

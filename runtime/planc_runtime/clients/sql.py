@@ -179,6 +179,7 @@ class SqlTransport:
         if error.lasting:
             # The server listens, but it has closed the connection.
             refusal.error_class = ReplyClass.CONNECTION_LOST
+            refusal.fields = {"status": error.code}
         raise refusal
 
     async def _call(self, endpoint: Endpoint, name: str, *arguments: Any) -> Any:

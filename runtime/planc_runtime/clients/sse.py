@@ -120,7 +120,7 @@ class SseTransport:
             # The request has arrived, so its status decides the outcome.
             outcome = outcome_of_status(self._spec, rejected.status)
             outcome = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
-            fields = {"status": rejected.status}
+            fields = dict(rejected.fields)
             found = rejected.error_class if outcome is Outcome.FAIL else ReplyClass.ERROR
             return Reply(outcome, error=rejected.word, fields=fields, error_class=found)
         try:

@@ -88,7 +88,7 @@ class WebSocketTransport:
                     await connection.converse(dialogue, scope, self._spec.timeout / 2)
                 except NoResponse as error:
                     unsent = NotSent(str(error), silence=True)
-                    unsent.word = error.word
+                    unsent.word, unsent.fields = error.word, error.fields
                     raise unsent from error
         self._connections[key] = connection
         if len(self._connections) > _MAX_CONNECTIONS:
@@ -246,6 +246,7 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
                 self.write(self.protocol.send(event.response()))
                 closed = NoResponse(f"closed with code {event.code:d}")
                 closed.word = f"connection lost: {closed}"
+                closed.fields = {"close_code": int(event.code)}
                 self.end(closed)
 
     def _add_fragment(self, data: str | bytes | bytearray, *, last: bool) -> None:

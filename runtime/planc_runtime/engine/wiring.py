@@ -17,6 +17,7 @@ from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
+from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
@@ -141,7 +142,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
     controls = Controller(run, config.options.control, survey=config.options.survey)
     certificates = Certificates(config, topology)
-    client_factory = ClientFactory(topology, context, user_code, controls, certificates)
+    logins = SecondLogins(oplog, phases, faults)
+    client_factory = ClientFactory(topology, context, user_code, controls, certificates, logins)
     absent_keys = AbsentKeys(oplog, phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, recorder, callers)
@@ -159,7 +161,10 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         callers,
     )
     # A condition can make a call, but the arguments of a call cannot.
-    context = context.with_readers({"ending": partial(ending_of, executor, faults=faults)})
+    ending = partial(
+        ending_of, executor, topology=topology, faults=faults, mocks=config.declaration.mocks
+    )
+    context = context.with_readers({"ending": ending})
 
     # Expectations.
     conditions = Conditions(topology, context, recorder, observations, overload, observer, fanout)
@@ -217,7 +222,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         exits,
         observer,
         inconclusive,
-        client_factory.second_logins,
+        logins,
     )
 
     # Steps and faults.

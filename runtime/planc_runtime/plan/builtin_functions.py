@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode, b64encode
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -40,6 +40,16 @@ def _distinct(values: Iterable[Any]) -> list[Any]:
         if value not in found:
             found.append(value)
     return found
+
+
+def _without(value: Any, *names: str) -> Any:
+    if isinstance(value, Mapping):
+        return {name: item for name, item in value.items() if name not in names}
+    if isinstance(value, list | tuple):
+        return [_without(each, *names) for each in value]
+    if value is not None:
+        raise TypeError(f"{show(value)} is not a record")
+    return None
 
 
 def _element_at(position: int) -> Callable[[Any], Any]:
@@ -211,6 +221,11 @@ def float_(x: Any) -> Expr:
 def distinct(x: Any) -> Expr:
     """Return the distinct values in order of first occurrence."""
     return Call("distinct", _distinct, (x,))
+
+
+def without(x: Any, *names: Any) -> Expr:
+    """Return a record, or each record of a list, without some fields."""
+    return Call("without", _without, (x, *names))
 
 
 def same(x: Any) -> Expr:

@@ -63,7 +63,8 @@ class _Trace:
 class Comparison:
     """The state of the comparison of two calls with fixed arguments."""
 
-    def __init__(self, since: float, within: float) -> None:
+    def __init__(self, since: float, within: float, columns: dict[str, None] | None = None) -> None:
+        """`columns` lets the comparisons of `for each` share the fields of the second call."""
         self.state: State = "open"
         self.error = ""
         self.values: tuple[Values, Values] = ({}, {})
@@ -71,6 +72,8 @@ class Comparison:
         self.read_at: float | None = None
         self.rows = 0
         """The number of rows on which the latest read agreed."""
+        self.columns: dict[str, None] = {} if columns is None else columns
+        """The fields that the second call has returned."""
         self.ignored: dict[str, None] = {}
         """The fields of the first call that were not compared, because the second lacks them."""
         self.is_intermittent = False
@@ -78,7 +81,6 @@ class Comparison:
         self._within = within
         self._deadline = since + within
         self._normalizer = Normalizer()
-        self._columns: dict[str, None] = {}
         self._differences: dict[_Key, Difference] = {}
         self._awaited: set[_Key] | None = None
         """The differences that existed at the deadline and have not been resolved."""
@@ -181,12 +183,12 @@ class Comparison:
         for rows in sides[1].values():
             for row in rows:
                 if isinstance(row, Mapping):
-                    self._columns.update(dict.fromkeys(row))
+                    self.columns.update(dict.fromkeys(row))
         for rows in sides[0].values():
             for row in rows:
-                if isinstance(row, Mapping) and any(name in row for name in self._columns):
-                    self.ignored.update(dict.fromkeys(row))
-        self.ignored = {name: None for name in self.ignored if name not in self._columns}
+                if isinstance(row, Mapping) and any(name in row for name in self.columns):
+                    self.ignored.update({name: None for name in row if row[name] is not None})
+        self.ignored = {name: None for name in self.ignored if name not in self.columns}
         sides = [{node: self._projected(rows) for node, rows in side.items()} for side in sides]
         for results in sides:
             for rows in results.values():
@@ -217,7 +219,7 @@ class Comparison:
 
     def _projected(self, rows: Sequence[Any]) -> list[Any]:
         """Reduce rows to the fields of the second call, and a single field to its value."""
-        found = [_project(row, self._columns) for row in rows]
+        found = [_project(row, self.columns) for row in rows]
         return [] if found == [None] else found
 
 

@@ -39,9 +39,18 @@ class Subject:
 
 
 def agreement_verdict(
-    subjects: Sequence[Subject], within: float, faults: Sequence[FaultWindow], *, keyed: bool
+    subjects: Sequence[Subject],
+    within: float,
+    faults: Sequence[FaultWindow],
+    *,
+    keyed: bool,
+    selects_fields: bool = False,
 ) -> Verdict:
-    """Return the verdict. `keyed` is true if the statement has `for each`."""
+    """Return the verdict.
+
+    `keyed` is true if the statement has `for each`, and `selects_fields` if the plan names the
+    fields of the second call.
+    """
     total = counted(len(subjects), "key")
     if not subjects:
         return Verdict(Result.INCONCLUSIVE, "`for each` selected nothing to compare")
@@ -76,7 +85,15 @@ def agreement_verdict(
         return Verdict(Result.PASSED, measured)
     names = ", ".join(f"`{name}`" for name in ignored)
     measured += f"; not compared, because only the first call has them: {names}"
-    return Verdict(Result.PASSED, measured, data={"ignored_fields": ignored})
+    data = {"ignored_fields": ignored}
+    if selects_fields:
+        return Verdict(Result.PASSED, measured, data=data)
+    quoted = ", ".join(map(show, ignored))
+    measured += (
+        "; if the second call must have them, swap the calls; "
+        f"if not, exclude them in the first, as in `returns without(json, {quoted})`"
+    )
+    return Verdict(Result.INCONCLUSIVE, measured, data=data, kind=ResultKind.FIELDS_NOT_COMPARED)
 
 
 def _lines(subject: Subject, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:

@@ -16,6 +16,7 @@ from planc_runtime.checkers.cross_service.appearances import (
     check_appearances,
 )
 from planc_runtime.checkers.cross_service.evidence import counted, operation_line
+from planc_runtime.checkers.cross_service.repeats_across_restarts import repeats_across, unspanned
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.history.operation import Outcome
@@ -58,6 +59,13 @@ def appearance_verdict(
             "inject it later"
         )
         return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.VACUOUS)
+    ended = [each for each in restarts if each.end is not None] if tests_repeats else []
+    if untested := unspanned(requests, ended):
+        reason = (
+            f"no id from before {untested[0]} was answered again after it, so a service that forgets "
+            "its ids would pass: send a request again after the restart, in a flow or a `call`"
+        )
+        return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.NO_REPEAT)
     refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)
     unknown = len(requests) - refused - sum(each.acknowledged for each in requests)
     parts = [
@@ -70,6 +78,8 @@ def appearance_verdict(
     measured = ", ".join(parts)
     if tests_repeats:
         measured += f"; {counted(findings.repeated, 'id')} repeated"
+    if across := max((repeats_across(requests, each) for each in ended), default=0):
+        measured += f", {across:,} across a restart"
     if restarts:
         measured += f"; {survivors:,} from before a restart"
     if unknown:

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from socket import gaierror
+from ssl import SSLError
 from typing import Any, TypeVar, cast
 
 from planc_runtime.backends.catalog import traits_of
@@ -40,6 +41,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -56,14 +58,14 @@ T = TypeVar("T")
 class NoResponse(StepFailed):
     """A request got no response.
 
-    `late` means that it timed out. `unsent` means that the plan is at fault: the request is
-    invalid, or its host name is unknown.
+    The ending NOT_SENT means that the plan is at fault: the request is invalid, or its host name is
+    unknown.
     """
 
-    def __init__(self, message: str, *, help: str, late: bool, unsent: bool = False) -> None:
-        super().__init__(message, help=help)
-        self.late = late
-        self.unsent = unsent
+    def __init__(self, request: str, error: str, ending: ReplyClass) -> None:
+        super().__init__(f"{request} got no answer: {error}", help=suggest_fix(error))
+        self.error = error
+        self.ending = ending
 
 
 class CallExecutor:
@@ -153,6 +155,26 @@ class CallExecutor:
         async with self._connection(client, nodes, host) as connection:
             return await self.as_tester(connection.invoke(operation, values), host)
 
+    async def repeat(self, client: Client, earlier: Operation, cluster: str | None) -> Reply:
+        """Send an operation again, to a cluster or else to that of the node which it went to."""
+        clusters = (each.cluster for each in self._topology.nodes() if each.name == earlier.node)
+        candidates = (
+            served_by(client, self._topology.nodes_of(e))
+            for e in ([cluster] if cluster else clusters)
+        )
+        nodes = next(filter(None, candidates), None) or await self._nodes(client, None)
+        async with self._connection(client, nodes, TESTER) as connection:
+            called = self.as_tester(connection.invoke(earlier.f, earlier.args))
+            return await log_call(
+                self._topology.world,
+                self._oplog,
+                client,
+                earlier.f,
+                earlier.args,
+                called,
+                earlier.workload,
+            )
+
     def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
         """See `AbsentKeys.assume`."""
         self._absent_keys.assume(client, operation, reply)
@@ -209,8 +231,6 @@ class CallExecutor:
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
-        if client.token is not None and not idle and self._has_connection(client, host):
-            self._client_factory.second_logins.reconnected.add(client.name)
         connection = idle.pop() if idle else self._connected(client, nodes, host)
         try:
             yield connection
@@ -219,9 +239,6 @@ class CallExecutor:
             await connection.close()
             raise
         idle.append(connection)
-
-    def _has_connection(self, client: Client, host: str) -> bool:
-        return any(idle for key, idle in self._idle.items() if key[:2] == (client, host))
 
     async def http(
         self,
@@ -246,6 +263,8 @@ class CallExecutor:
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
         began = self._context.now()
+        if request.method not in ("GET", "HEAD"):
+            self._client_factory.second_logins.record_change()
         certificates = self._certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
@@ -258,18 +277,9 @@ class CallExecutor:
             )
         except TimeoutError:
             message = f"no whole answer within {seconds:g} s"
-            raise NoResponse(
-                f"{request_line} got no answer: {message}", help="", late=True
-            ) from None
+            raise NoResponse(request_line, message, ReplyClass.TIMEOUT) from None
         except (NotSent, NoAnswer) as error:
-            message = failure_text(error, tls)
-            unsent = isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror)
-            raise NoResponse(
-                f"{request_line} got no answer: {message}",
-                help=suggest_fix(message),
-                late=False,
-                unsent=unsent,
-            ) from None
+            raise NoResponse(request_line, failure_text(error, tls), _ending(error)) from None
         if must and fields["status"] >= 400:
             raise StepFailed(f"{request_line} answered {fields['status']}")
         return {**fields, "latency": self._context.now() - began}
@@ -301,9 +311,11 @@ class CallExecutor:
         return await self.as_tester(self._user_code.call(reference, await self._values(args)))
 
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
-        """Play a schedule on the first node that has the client's port."""
+        """Play a schedule on the first node that has the client's port and is not a standby."""
         spec = self._client_factory.client_spec(client)
-        destination = self._client_factory.endpoints(client, await self._nodes(client, None))[0]
+        nodes = self._client_factory.endpoints(client, await self._nodes(client, None))
+        primaries = (each for each in nodes if not (each.is_replica and each.is_replica()))
+        destination = next(primaries, nodes[0])
         played = play(schedule, spec, destination, self._context, level=level, showing=showing)
         return await self.as_tester(played)
 
@@ -343,6 +355,13 @@ class CallExecutor:
     def _node(self, target: Any) -> ClusterNode:
         assert isinstance(target, ClusterNode)
         return target
+
+
+def _ending(error: NotSent | NoAnswer) -> ReplyClass:
+    if isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror):
+        return ReplyClass.NOT_SENT
+    # A failed handshake is the server's answer, as it is for a client.
+    return ReplyClass.ERROR if isinstance(error.__cause__, SSLError) else error.error_class
 
 
 def _unless_violated(reply: Reply) -> Reply:

@@ -39,10 +39,11 @@ async def log_call(
     name: str,
     args: Sequence[Any],
     call: Awaitable[Reply],
+    workload: str = "",
 ) -> Reply:
     """Await a call, and add it to `OperationLog.calls`. It has no index in any history."""
     now = world.now()
-    operation = Recorded(-1, -1, name, tuple(args), now, now)
+    operation = Recorded(-1, -1, name, tuple(args), now, now, workload=workload)
     oplog.calls.setdefault((client, name), []).append(operation)
     reply = await call
     _set_reply(operation, reply, world)

@@ -57,7 +57,7 @@ from planc_runtime.plan.requests import (
 )
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
-from planc_vocabulary.bundled_libraries import STALE_REPLICAS, STAND_INS
+from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_vocabulary.port_selection import having_port, port_number
 
 
@@ -70,13 +70,16 @@ class ClientFactory:
     user_code: UserCode
     controls: Controller
     certificates: Certificates
-    second_logins: SecondLogins = field(default_factory=SecondLogins)
+    second_logins: SecondLogins
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
 
     def client_spec(
-        self, client: Client, timeout: Any = None, part: int = 0, host: str = TESTER
+        self, client: Client, timeout: Any = None, part: int = 0, host: str | None = None
     ) -> clients.ClientSpec:
-        """Bind a client's expressions. Raises CannotRun if its Python class cannot be found."""
+        """Bind a client's expressions. Raises CannotRun if its Python class cannot be found.
+
+        `host` is the origin of a `call`.
+        """
         scope = self.context.scope()
         folders = self.user_code.folders(client.folder)
         given = client.connect
@@ -98,7 +101,7 @@ class ClientFactory:
             unknown_on=frozenset(client.unknown_on),
             ok_on=frozenset(client.ok_on),
             headers={} if client.token else render_templates(client.headers, scope),
-            transport=self._transport(client),
+            transport=self._transport(client, host),
             connect=lambda names: {
                 name: value_of(value, Scope(names, scope.view)) for name, value in given.items()
             },
@@ -107,13 +110,15 @@ class ClientFactory:
             else render_template(client.isolation, scope),
         )
         if client.python is not None:
-            spec = self.user_code.client(spec, client.python, folders, part, host)
+            spec = self.user_code.client(spec, client.python, folders, part, host or TESTER)
         return self.controls.intercepted(spec, client)
 
-    def _transport(self, client: Client) -> Callable[[clients.ClientSpec], Any] | None:
+    def _transport(
+        self, client: Client, host: str | None
+    ) -> Callable[[clients.ClientSpec], Any] | None:
         """Return the factory of the client's transport, or None for its protocol's default."""
         if client.token is not None:
-            return partial(TokenAuthTransport, login=self._login(client))
+            return partial(TokenAuthTransport, login=self._login(client, host))
         served = (
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
         )
@@ -121,7 +126,7 @@ class ClientFactory:
             return partial(RedisTransport, cluster=True)
         return None
 
-    def _login(self, client: Client) -> Login:
+    def _login(self, client: Client, host: str | None) -> Login:
         """Bind the call that obtains a client's token."""
         token, scope = client.token, self.context.scope()
         assert token is not None
@@ -134,11 +139,19 @@ class ClientFactory:
                 client.headers, scope.with_names(token=token_value)
             ),
             needs_token=not client.cookies or login.returns is not None,
-            on_rejected=partial(self.second_logins.count_rejection, client.name),
+            clock=self.context.now,
+            on_login=partial(self.second_logins.record_login, client, host),
+            on_rejected=partial(self.second_logins.record_rejection, client),
+            earlier_session=partial(self.second_logins.earlier_session, client, host),
         )
 
-    def endpoints(self, client: Client, nodes: Sequence[ClusterNode]) -> list[clients.Endpoint]:
-        """Return an endpoint for every node that has the client's port, including spare nodes."""
+    def endpoints(
+        self, client: Client, nodes: Sequence[ClusterNode], *, listed: bool = False
+    ) -> list[clients.Endpoint]:
+        """Return an endpoint for every node that has the client's port, including spare nodes.
+
+        `listed` means that a workload names the nodes, so that it reads a replica on purpose.
+        """
         found = []
         named = client.tls and client.tls.name
         name = None if named is None else render_template(named, self.context.scope())
@@ -150,8 +163,8 @@ class ClientFactory:
             tls_config = self.certificates.for_client(client, name) if secured else None
             place = node.name, node.host, port, node.ip6
             settings, kind = _settings(node), clients.Endpoint
-            if _needs_primary(client, node) and self._is_whole_cluster(client, node, nodes):
-                settings["is_replica"] = partial(_is_replica, node)
+            if _needs_primary(client, node, listed) and self._is_whole_cluster(client, node, nodes):
+                settings["is_replica"] = partial(_is_replica, node, nodes)
             if (link := node.placement.address_link) is not None:
                 settings["address_link"], kind = str(link), clients.MovingEndpoint
             found.append(kind(*place, leads, data, tls_config, **settings))
@@ -300,17 +313,25 @@ def _program(service: Service) -> object:
     return tuple(takewhile(lambda word: not word.startswith("-"), first)) or service.name
 
 
-def _needs_primary(client: Client, node: ClusterNode) -> bool:
+def _needs_primary(client: Client, node: ClusterNode, listed: bool) -> bool:
     """Return whether a client must avoid the replicas of a bundled Redis or SQL service.
 
     They serve stale reads, whereas the followers of other services may forward or redirect them.
     """
     probe = node.service.status and node.service.status.request
-    is_stale = isinstance(probe, Python) and probe.reference in STALE_REPLICAS
-    return is_stale and client.route == "leader" and client.over in ("redis", "sql")
+    if not (isinstance(probe, Python) and probe.reference in STALE_REPLICAS):
+        return False
+    if client.route == "leader" and client.over in ("redis", "sql"):
+        return True
+    # A client without operations plays schedules. One without `read` administers any node.
+    reads = "read" in client.operations or not client.operations
+    return client.folder == BUNDLED_FOLDER and reads and not listed
 
 
-def _is_replica(node: ClusterNode) -> bool:
+def _is_replica(node: ClusterNode, cluster: Sequence[ClusterNode]) -> bool:
+    """Return whether a node was last seen as a replica, or has just joined a known primary."""
+    if node.last_role is None:
+        return any(each.last_role == "leader" for each in cluster)
     return node.last_role == "follower"
 
 

@@ -16,6 +16,7 @@ from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.checkers.cross_service.repeats_across_restarts import to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
@@ -32,11 +33,13 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     names_of,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
+from planc_runtime.engine.verdicts.selected_fields import selects_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.reply_class import REFUSED
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.cross_service import Agrees, Appears, Operations
@@ -55,6 +58,7 @@ _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
 _CONCURRENCY = 4
+_REPEAT_PAUSE = 0.1
 _CRASHES = ("crash", "lose_unsynced")
 _FEW_KEYS = 50
 """With more keys than this, those that agree are not read again before the deadline."""
@@ -109,7 +113,17 @@ class CrossServiceChecks:
             wanted.nothing_else,
             wanted.ids_from_results,
         )
-        snapshots, error = await self._snapshots(wanted, since + within, within)
+        snapshots: list[Snapshot] = []
+        error = ""
+
+        async def poll() -> None:
+            nonlocal snapshots, error
+            snapshots, error = await self._snapshots(wanted, since + within, within)
+
+        if repeats := self._to_repeat(wanted):
+            await run_concurrently([poll(), self._repeat(wanted, repeats, since + within / 2)])
+        else:
+            await poll()
         # Operations that were in flight may have completed during the polls.
         requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
         restarts = self._restarts(requests[0].operation.invoked if requests else since)
@@ -123,6 +137,31 @@ class CrossServiceChecks:
                     verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
                 )
         return verdict
+
+    def _to_repeat(self, wanted: Appears) -> list[Operation]:
+        """Return the requests that planc sends again, which `per` declares to be harmless.
+
+        A new session or a new id from the response would make each a different request.
+        """
+        client = wanted.operations.client
+        if not (wanted.shared_ids and wanted.at_most_once) or wanted.ids_from_results:
+            return []
+        requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
+        if not requests or (client.cookies and client.token is None):
+            return []
+        return to_repeat(requests, self._restarts(requests[0].operation.invoked))
+
+    async def _repeat(self, wanted: Appears, operations: list[Operation], deadline: float) -> None:
+        """Send operations again, each until the service has processed it or time has run out."""
+        clusters = {each.name: each.on.name for each in self.phases.workloads}
+        for each in operations:
+            while self.context.now() < deadline:
+                reply = await self.reader.executor.repeat(
+                    wanted.operations.client, each, clusters.get(each.workload)
+                )
+                if reply.succeeded or reply.reply_class in REFUSED:
+                    break
+                await asyncio.sleep(_REPEAT_PAUSE)
 
     def _of_this_run(self, ids: list[Any] | Unreadable) -> list[Any] | Unreadable:
         if isinstance(ids, Unreadable) or not self.oplog.is_shared:
@@ -187,8 +226,13 @@ class CrossServiceChecks:
                 second,
                 operation,
             )
+        columns: dict[str, None] = {}
         pending = [
-            (first, second, Subject(_names(first, second), Comparison(since, within), last))
+            (
+                first,
+                second,
+                Subject(_names(first, second), Comparison(since, within, columns), last),
+            )
             for first, second, last in calls.values()
         ]
         subjects = [subject for _, _, subject in pending]
@@ -203,7 +247,12 @@ class CrossServiceChecks:
                 pause = min(next(pauses), left) if left > 0 else 0.0
                 await asyncio.sleep(max(pause, _retry_pause(within) / 4))
         keyed = wanted.each is not None
-        return agreement_verdict(subjects, within, self._faults(), keyed=keyed)
+        missing = {name for each in subjects for name in each.comparison.ignored}
+        # A field that some keys have is not left out on purpose.
+        selects = selects_fields(wanted.second, columns, missing) and missing.isdisjoint(columns)
+        return agreement_verdict(
+            subjects, within, self._faults(), keyed=keyed, selects_fields=selects
+        )
 
     async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
         for first, second, subject in queue:
@@ -251,8 +300,9 @@ class CrossServiceChecks:
         """Return the selected operations of workloads and calls, in order of invocation."""
         names = self._workloads(selection)
         found = [o for o in self.oplog.history if o.workload in names and o.f == selection.name]
-        if selection.workload is None:
-            found += self.oplog.calls.get((selection.client, selection.name), ())
+        # A repeat of a workload's operation is a call that has the workload's name.
+        calls = self.oplog.calls.get((selection.client, selection.name), ())
+        found += [o for o in calls if selection.workload is None or o.workload in names]
         return sorted(found, key=lambda each: each.invoked)
 
     def _restarts(self, first_invoked: float) -> list[Fault]:

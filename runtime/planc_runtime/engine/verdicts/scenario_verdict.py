@@ -293,6 +293,7 @@ class ScenarioOutcome:
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
         reasons = list({str(each): each for each in self.inconclusive.reasons()}.values())
+        reasons += self.second_logins.reasons()
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED

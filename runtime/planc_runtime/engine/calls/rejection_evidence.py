@@ -1,0 +1,112 @@
+"""Test of whether a call that did not succeed was rejected, which `expect CALL fails` requires.
+
+A service that crashes on a request, or that never receives it, has not checked it. Such an ending
+counts only if the plan has caused it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.clients.outcome import DeclaredReply
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFaults
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.entities import Client, Mock, MockReply
+
+_GRPC_SERVER_ERRORS = ("UNKNOWN", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "DEADLINE_EXCEEDED")
+_REJECTING_CLOSE_CODES = frozenset({1003, 1007, 1008, 1009, *range(3000, 5000)})
+"""The codes with which a WebSocket server objects to a message or a client (RFC 6455, 7.4)."""
+_DECLARED = (ReplyClass.REJECTED, ReplyClass.SHED)
+"""The classes of a server error that matches `fails when`."""
+_NO_CONNECTION = (ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE)
+_LASTING_DAMAGE = INSTANT_FAULTS - {"start", "resume"}
+"""Faults that take no time, but whose effect stays, as that of a damaged file does."""
+_SLOW_MOCK = 1.0
+"""The delay in seconds from which a mock's response is meant to cause a timeout."""
+
+_SILENT = "it timed out although no fault was active; write `times out` if you expect that"
+_ACCEPTED = (
+    "the service reported success, and only its response could not be read; "
+    "use `fails when` if such a response is a rejection"
+)
+_UNEXPLAINED = "{} although no fault was active; write `has {}` if you expect that"
+
+
+@dataclass(frozen=True, slots=True)
+class RejectionEvidence:
+    """The circumstances of one call. Each method returns why it is no rejection, or ""."""
+
+    topology: Topology
+    faults: ActiveFaults
+    mocks: Sequence[Mock]
+    began: float
+    has_origin: bool
+    """True for a call with `from`, which tests whether one host can reach another."""
+
+    def doubt_of_reply(self, client: Client, reply: Reply) -> str:
+        status = reply.fields.get("status")
+        if _is_unreadable_success(reply):
+            return _ACCEPTED
+        if reply.fields.get("close_code") in _REJECTING_CLOSE_CODES:
+            return ""
+        is_declared = reply.reply_class in _DECLARED or str(status) in client.fail_on
+        if client.over in ("http", "sse", "websocket", "grpc") and not is_declared:
+            error = None if client.over in ("http", "grpc") else reply.error
+            if doubt := self.doubt_of_status(status, error):
+                return doubt
+        if client.over in ("redis", "sql") and status is not None and reply.outcome is Outcome.FAIL:
+            return ""  # A refused login has the class of a connection that failed.
+        return self.doubt_of_silence(reply.reply_class, reply.error)
+
+    def doubt_of_status(self, status: object, error: str | None = None) -> str:
+        """`error` is for the advice, if the protocol has no field `code`."""
+        is_error = status in _GRPC_SERVER_ERRORS or (isinstance(status, int) and status >= 500)
+        if not is_error or self._is_disturbed() or _has_failing_reply(self.mocks):
+            return ""
+        code = f'"{status}"' if isinstance(status, str) else status
+        condition = f"code == {code}" if error is None else f'error == "{error}"'
+        return _UNEXPLAINED.format(f"it got the server error {status}", condition)
+
+    def doubt_of_silence(self, ending: ReplyClass, error: str | None) -> str:
+        if ending is ReplyClass.TIMEOUT:
+            return "" if self._has_fault() else _SILENT
+        if ending not in (*_NO_CONNECTION, ReplyClass.CONNECTION_LOST) or self._is_disturbed():
+            return ""
+        has_spare = not all(each.starts for each in self.topology.nodes())
+        if ending in _NO_CONNECTION and (self.has_origin or has_spare):
+            return ""
+        return _UNEXPLAINED.format("it got no response", f'error == "{error}"')
+
+    def _has_fault(self) -> bool:
+        return overlaps_any(self.began, self.topology.world.now(), fault_periods(self.faults))
+
+    def _is_disturbed(self) -> bool:
+        """Return whether a fault is active or has left damage, or a node has exited."""
+        return (
+            self._has_fault()
+            or any(each.kind in _LASTING_DAMAGE for each in self.faults.all)
+            or any(e.starts and not (e.running or e.service.job) for e in self.topology.nodes())
+        )
+
+
+def _is_unreadable_success(reply: Reply) -> bool:
+    """Return whether the service accepted a request, and only the plan could not use the result."""
+    status = reply.fields.get("status")
+    accepted = status == "OK" or (isinstance(status, int) and 200 <= status < 300)
+    unknown = reply.outcome is Outcome.UNKNOWN and not isinstance(reply, DeclaredReply)
+    return (accepted and unknown) or reply.reply_class is ReplyClass.MISSING_COLUMN
+
+
+def _has_failing_reply(mocks: Iterable[Mock]) -> bool:
+    replies = (each for mock in mocks for route in mock.routes for each in route.replies)
+    return not all(map(_is_healthy, replies))
+
+
+def _is_healthy(reply: MockReply) -> bool:
+    is_prompt = isinstance(reply.after, int | float) and reply.after < _SLOW_MOCK
+    return isinstance(reply.status, int) and reply.status < 400 and reply.cut is None and is_prompt
