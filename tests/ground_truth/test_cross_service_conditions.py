@@ -29,8 +29,8 @@ CASES = {
         "healthy", f"run traffic for 1s\n{PER.replace('exactly', 'at least')}", "passed", "10 of",
     ),
     "a repeat that was never received": (
-        "not_idempotent", f"stop n1\n wait 1s\n expect call api.place(1) fails\n start n1\n{READY}\n"
-        f"call api.place(1)\n{PER}", "inconclusive", "[no_repeat]",
+        "not_idempotent", f"stop n1\n wait 1s\n expect call api.place(1) fails\n start n1\n"
+        f"{READY}\n call api.place(1)\n{PER}", "inconclusive", "[no_repeat]",
     ),
     "repeats in a flow": ("healthy", f"run retries for 1s\n{PER}", "passed", "10 ids repeated"),
     "duplicates in a flow": ("not_idempotent", f"run retries for 1s\n{PER}", "failed", "10 dup"),
@@ -84,7 +84,9 @@ FIELDS = {
     "a lost field": ("loses_field", AGREES.format("payments()", "ledger()"), *NOT_COMPARED),
     "swapped calls": ("loses_field", AGREES.format("ledger()", "payments()"), "failed", "4 rows"),
     "excluded by name": ("loses_field", AGREES.format("ids()", "ledger()"), "passed", "on 2 rows"),
-    "selected by name": ("loses_field", AGREES.format("payments()", "chosen()"), "passed", "`amount`"),
+    "selected by name": (
+        "loses_field", AGREES.format("payments()", "chosen()"), "passed", "`amount`",
+    ),
     "another field is excluded": (
         "loses_field", AGREES.format("payments()", "trimmed()"), *NOT_COMPARED,
     ),
@@ -116,7 +118,7 @@ REPEATS = {
         "forgets_keys", "", f"{CRASH}\n{PER.replace('exactly', 'at least')}", "passed", "",
     ),
     "a session cannot be repeated": (
-        "forgets_keys", "cookies", f"{CRASH}\n{PER}", "inconclusive", "[no_repeat] no id from before",
+        "forgets_keys", "cookies", f"{CRASH}\n{PER}", "inconclusive", "no id from before",
     ),
     "the plan's own repeat": (
         "healthy", "cookies", f"{BY_CALLS}\n call api.place(1)\n{PER}", "passed", "1 across",

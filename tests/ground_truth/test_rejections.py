@@ -26,7 +26,8 @@ CASES = {
         "inconclusive", 'error == "stream refused: 503"',
     ),
     "an expected 503 for a stream": (
-        "refuses_streams", 'expect call live.feed() has error == "stream refused: 503"', "passed", "",
+        "refuses_streams", 'expect call live.feed() has error == "stream refused: 503"',
+        "passed", "",
     ),
     "a timeout": ("healthy", f"expect {QUIET} on all of store fails", *NOT_REJECTED),
     "a timeout, eventually": ("healthy", f"eventually within 5s {QUIET} fails", *NOT_REJECTED),
@@ -66,9 +67,9 @@ URL = 'http GET "{url(n1, http)}/answer/'
 CLOSED_URL = 'http GET "{url(n1, unused)}/"'
 PASSED = ("passed", "")
 ENDINGS = {
-    **{f"status {s}": (f"expect call api.answer({s}) fails", *PASSED) for s in (400, 401, 409, 429)},
+    **{str(s): (f"expect call api.answer({s}) fails", *PASSED) for s in (400, 401, 409, 429)},
     **{
-        f"status {s}": (f"expect call api.answer({s}) fails", "inconclusive", f"`has code == {s}`")
+        str(s): (f"expect call api.answer({s}) fails", "inconclusive", f"`has code == {s}`")
         for s in (500, 502, 503)
     },
     "500 in a flow": ("expect call api.within_flow(500) fails", *NOT_REJECTED),

@@ -49,7 +49,9 @@ CASES = {
     ),
     "an expiry": ("expires", f"{ME}\n wait 3s\n{ME}", "passed", "after 1 session got 401"),
     "an expiry after a restart": ("expires", f"{SURVIVES}\n wait 3s\n{ME}", *REMARKED),
-    "a stated expiry during a restart": ("expires_openly", f"{ME}\n wait 2s\n{RESTART}\n{ME}", *REMARKED),
+    "a stated expiry during a restart": (
+        "expires_openly", f"{ME}\n wait 2s\n{RESTART}\n{ME}", *REMARKED,
+    ),
     "a load keeps its session": ("healthy", LOAD, *SILENT),
     "a load loses its session": ("loses_sessions", LOAD, *LOST),
     "a load whose sessions expire": ("expires", LOAD, *REMARKED),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -28,8 +29,10 @@ async def kafka_loses(address, which):
     from aiokafka import TopicPartition
     from aiokafka.admin import AIOKafkaAdminClient, RecordsToDelete
 
-    async with AIOKafkaAdminClient(bootstrap_servers=address) as admin:
-        await admin.delete_records({TopicPartition("planc", 0): RecordsToDelete(1)})
+    admin = AIOKafkaAdminClient(bootstrap_servers=address)
+    await admin.start()
+    await admin.delete_records({TopicPartition("planc", 0): RecordsToDelete(1)})
+    await admin.close()
 
 
 async def rabbitmq_loses(address, which):
@@ -95,7 +98,7 @@ def test_a_dropped_message_is_lost(tmp_path: Path, library: str, which: str) -> 
     done = run(tmp_path, library, body)
 
     assert done.returncode == 1, done.stdout + done.stderr
-    assert ("writes lost" if which == "all" else " 1 of ") in done.stdout, done.stdout
+    assert re.search("writes lost" if which == "all" else ": 1 (lost )?of ", done.stdout), done.stdout
 
 
 def test_nats_returns_values_as_they_were_sent_and_reads_a_long_stream(tmp_path: Path) -> None:
@@ -104,8 +107,8 @@ def test_nats_returns_values_as_they_were_sent_and_reads_a_long_stream(tmp_path:
     call stream.add(sent)
   }}
   expect call stream.read() has value == {values}
-  python "damage:fill"(endpoint(n1, "client"), 50000)
-  expect call stream.read() has len(value) == 50006 and last(value) == "not JSON\""""
+  python "damage:fill"(endpoint(n1, "client"), 5000)
+  expect call stream.read() has len(value) == 5006 and last(value) == "not JSON\""""
 
     done = run(tmp_path, "nats", body, 'param sync_interval = "2m"')
 

@@ -49,6 +49,7 @@ class Guarded(Conditional):
         self.keys.add(value)
         self.record(value)
         self.orders.append(value)
+        return None
 
     # --- endings ---
 

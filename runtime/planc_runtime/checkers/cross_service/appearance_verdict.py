@@ -62,8 +62,8 @@ def appearance_verdict(
     ended = [each for each in restarts if each.end is not None] if tests_repeats else []
     if untested := unspanned(requests, ended):
         reason = (
-            f"no id from before {untested[0]} was answered again after it, so a service that forgets "
-            "its ids would pass: send a request again after the restart, in a flow or a `call`"
+            f"no id from before {untested[0]} was answered again after it, so a service that "
+            "forgets its ids would pass: repeat a request after the restart, in a flow or a `call`"
         )
         return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.NO_REPEAT)
     refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)

@@ -247,9 +247,9 @@ class CrossServiceChecks:
                 pause = min(next(pauses), left) if left > 0 else 0.0
                 await asyncio.sleep(max(pause, _retry_pause(within) / 4))
         keyed = wanted.each is not None
-        missing = {name for each in subjects for name in each.comparison.ignored}
+        left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
-        selects = selects_fields(wanted.second, columns, missing) and missing.isdisjoint(columns)
+        selects = selects_fields(wanted.second, columns, left_out) and left_out.isdisjoint(columns)
         return agreement_verdict(
             subjects, within, self._faults(), keyed=keyed, selects_fields=selects
         )
