@@ -9,7 +9,7 @@ from typing import Any
 
 import nats
 from nats.errors import Error as NatsError
-from nats.js.api import StorageType, StreamConfig
+from nats.js.api import AckPolicy, ConsumerConfig, StorageType, StreamConfig
 from nats.js.errors import APIError, NotFoundError, ServerError, ServiceUnavailableError
 
 from planc_libraries.message_encoding import decode, encode
@@ -20,6 +20,9 @@ RECOVERY_POLLS = 20
 _NOT_CLUSTERED = 10074
 """The error code for several replicas on a server that is not in a cluster."""
 _NO_MESSAGE = 10037
+_LONG = 1000
+"""The length from which a stream is worth the setup of a consumer."""
+_PLACEMENTS = 20
 _WINDOW = 256
 """The requests that a read has in flight. A server drops all requests if 10,000 are waiting."""
 
@@ -75,13 +78,15 @@ class Stream:
             if (before := await self._info(js)) is None:
                 return []
             numbers = range(max(1, before.state.first_seq), before.state.last_seq + 1)
-            bodies = await _bodies(connection, self.name, numbers)
+            bodies = await _consumed(connection, before) if len(numbers) > _LONG else None
+            if bodies is None:
+                bodies = await _requested(connection, self.name, numbers)
             # A new leader may not have applied all messages yet, which would look like a gap.
             if len(bodies) < len(numbers) and _leader(await self._info(js)) != _leader(before):
                 raise ConnectionError("the stream's leader changed during the read")
         except APIError as error:
             raise ConnectionError(str(error)) from error
-        return [decode(bodies[number]) for number in sorted(bodies)]
+        return list(map(decode, bodies))
 
     async def _info(self, js: Any) -> Any:
         """Return the leader's description of the stream, or None if the stream does not exist.
@@ -137,11 +142,45 @@ def _leader(info: Any) -> str | None:
     return info.cluster.leader if info is not None and info.cluster is not None else None
 
 
-async def _bodies(connection: Any, stream: str, numbers: range) -> dict[int, bytes]:
-    """Return the messages that exist, by sequence number.
+async def _consumed(connection: Any, stream: Any) -> list[bytes] | None:
+    """Return the messages in order, or None if no consumer was placed on the leader.
 
-    A consumer or a direct get would be faster, but any replica may serve those.
+    The servers place a consumer on a random replica, which may differ from the leader.
     """
+    js = connection.jetstream(timeout=5)
+    for _ in range(_PLACEMENTS):
+        inbox = connection.new_inbox()
+        config = ConsumerConfig(
+            deliver_subject=inbox, ack_policy=AckPolicy.NONE, num_replicas=1, mem_storage=True
+        )
+        # A consumer delivers nothing before the subscription, and expires without one.
+        consumer = await js.add_consumer(stream.config.name, config)
+        if stream.config.num_replicas == 1 or _leader(consumer) == _leader(stream):
+            break
+    else:
+        return None
+    count, messages, progress = stream.state.messages, list[Any](), asyncio.Event()
+
+    async def receive(message: Any) -> None:
+        messages.append(message)
+        progress.set()
+
+    subscription = await connection.subscribe(inbox, cb=receive)
+    try:
+        while len(messages) < count:
+            progress.clear()
+            await asyncio.wait_for(progress.wait(), 5)
+    finally:
+        if connection.is_connected:
+            await subscription.unsubscribe()
+    # A client that falls behind drops deliveries, which must not look like a loss.
+    if count and messages[count - 1].metadata.sequence.consumer != count:
+        return None
+    return [each.data for each in messages[:count]]
+
+
+async def _requested(connection: Any, stream: str, numbers: range) -> list[bytes]:
+    """Return the messages that exist, in order. Only the leader answers this request."""
     inbox, found = connection.new_inbox(), {}
     replies = await connection.subscribe(inbox)
     try:
@@ -161,7 +200,7 @@ async def _bodies(connection: Any, stream: str, numbers: range) -> dict[int, byt
     finally:
         if connection.is_connected:
             await replies.unsubscribe()
-    return found
+    return [found[number] for number in sorted(found)]
 
 
 async def _ignore(error: Exception) -> None:

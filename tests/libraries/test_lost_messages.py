@@ -57,7 +57,6 @@ async def fill(address, count):
 PLAN = """plan "One broker"
 use "planc/{library}"
 extend {library}_nodes {{
-  replicas 1
   {setting}
 }}
 scenario "damage" {{
@@ -69,7 +68,7 @@ PORTS = {"nats": "client", "kafka": "kafka", "rabbitmq": "amqp"}
 
 
 def run(
-    project: Path, library: str, body: str, setting: str = ""
+    project: Path, library: str, body: str, setting: str = "replicas 1"
 ) -> subprocess.CompletedProcess[str]:
     (project / "planc.yaml").write_text("backend: local\n")
     (project / "damage.py").write_text(DAMAGE)
@@ -98,7 +97,9 @@ def test_a_dropped_message_is_lost(tmp_path: Path, library: str, which: str) -> 
     done = run(tmp_path, library, body)
 
     assert done.returncode == 1, done.stdout + done.stderr
-    assert re.search("writes lost" if which == "all" else ": 1 (lost )?of ", done.stdout), done.stdout
+    assert re.search("writes lost" if which == "all" else ": 1 (lost )?of ", done.stdout), (
+        done.stdout
+    )
 
 
 def test_nats_returns_values_as_they_were_sent_and_reads_a_long_stream(tmp_path: Path) -> None:
@@ -108,8 +109,9 @@ def test_nats_returns_values_as_they_were_sent_and_reads_a_long_stream(tmp_path:
   }}
   expect call stream.read() has value == {values}
   python "damage:fill"(endpoint(n1, "client"), 5000)
-  expect call stream.read() has len(value) == 5006 and last(value) == "not JSON\""""
+  python "damage:nats_loses"(endpoint(n1, "client"), "middle")
+  expect call stream.read() has len(value) == 5005 and last(value) == "not JSON\""""
 
-    done = run(tmp_path, "nats", body, 'param sync_interval = "2m"')
+    done = run(tmp_path, "nats", body, 'replicas 3\n param sync_interval = "2m"')
 
     assert done.returncode == 0, done.stdout + done.stderr
