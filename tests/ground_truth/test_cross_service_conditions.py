@@ -74,14 +74,19 @@ RECORDS = """payments() GET "/payments" returns json.value
   chosen() GET "/ledger/?fields=id" returns json.value
   ids() GET "/payments" returns without(json.value, "amount")
   trimmed() GET "/ledger" returns without(json.value, "note")
+  pay(sum) POST "/answer/200" json { amount: sum }
+  remind(id) POST "/answer/200" json { id: id }
   payment(id) GET "/payment/{id}" returns json.value
   entry(id) GET "/entry/{id}" returns json.value"""
 AGREES = "expect call api.{} agrees with call api.{} within 1s"
+LEDGER = AGREES.format("payments()", "ledger()")
 EACH = AGREES.format("payment(id)", "entry(id) for each id in {}")
 NOT_COMPARED = ("inconclusive", 'without(json, "amount")')
 FIELDS = {
-    "all fields": ("healthy", AGREES.format("payments()", "ledger()"), "passed", "on 2 rows"),
-    "a lost field": ("loses_field", AGREES.format("payments()", "ledger()"), *NOT_COMPARED),
+    "all fields": ("healthy", LEDGER, "passed", "on 2 rows"),
+    "a lost field": ("loses_field", LEDGER, *NOT_COMPARED),
+    "a stored field": ("loses_field", f"call api.pay(5)\n{LEDGER}", *NOT_COMPARED),
+    "a field of the server": ("loses_field", f"call api.remind(1)\n{LEDGER}", "passed", "`amount`"),
     "swapped calls": ("loses_field", AGREES.format("ledger()", "payments()"), "failed", "4 rows"),
     "excluded by name": ("loses_field", AGREES.format("ids()", "ledger()"), "passed", "on 2 rows"),
     "selected by name": (

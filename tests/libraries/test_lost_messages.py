@@ -104,7 +104,8 @@ def test_a_dropped_message_is_lost(tmp_path: Path, library: str, which: str) -> 
 
 def test_nats_returns_values_as_they_were_sent_and_reads_a_long_stream(tmp_path: Path) -> None:
     values = '["12", 12, true, "True", { a: [1] }]'
-    body = f"""for sent in {values} {{
+    body = f"""wait until call stream.read() on all of nats_nodes within 1min
+  for sent in {values} {{
     call stream.add(sent)
   }}
   expect call stream.read() has value == {values}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -44,12 +44,12 @@ def agreement_verdict(
     faults: Sequence[FaultWindow],
     *,
     keyed: bool,
-    selects_fields: bool = False,
+    required: Collection[str] = (),
 ) -> Verdict:
     """Return the verdict.
 
-    `keyed` is true if the statement has `for each`, and `selects_fields` if the plan names the
-    fields of the second call.
+    `keyed` is true if the statement has `for each`, and `required` has the fields that only the
+    first call returned, although the second may have lost them.
     """
     total = counted(len(subjects), "key")
     if not subjects:
@@ -86,9 +86,9 @@ def agreement_verdict(
     names = ", ".join(f"`{name}`" for name in ignored)
     measured += f"; not compared, because only the first call has them: {names}"
     data = {"ignored_fields": ignored}
-    if selects_fields:
+    if not required:
         return Verdict(Result.PASSED, measured, data=data)
-    quoted = ", ".join(map(show, ignored))
+    quoted = ", ".join(map(show, sorted(required)))
     measured += (
         "; if the second call must have them, swap the calls; "
         f"if not, exclude them in the first, as in `returns without(json, {quoted})`"

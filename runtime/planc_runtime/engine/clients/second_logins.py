@@ -14,16 +14,14 @@ from math import inf
 from typing import NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.clients.flow_steps import READ_ONLY
 from planc_runtime.clients.login_session import Session
+from planc_runtime.engine.clients.sent_operations import only_reads, sent_operations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.requests import Http
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.result_kinds import ResultKind
@@ -145,31 +143,16 @@ class SecondLogins:
     def _first_change(self, client: Client) -> float:
         """Return when data was first stored. What precedes the login sets the scenario up."""
         login = self._first_login.get(client, inf)
-        loads = {each.name: each.client for each in self.phases.workloads}
-        sent = [(sender, o) for (sender, _), calls in self.oplog.calls.items() for o in calls]
-        sent += [(loads[o.workload], o) for o in self.oplog.history if o.workload in loads]
         changes = (
             o.invoked
-            for sender, o in sent
+            for sender, o in sent_operations(self.oplog, self.phases)
             if o.outcome is not Outcome.FAIL
             and (o.completed is None or o.completed >= login)
-            and o.f in sender.operations
-            and not _only_reads(sender, o.f)
+            and not only_reads(sender, o.f)
         )
         return min((*changes, *(e for e in self._changing_steps if e >= login)), default=inf)
 
 
-def _only_reads(client: Client, name: str) -> bool:
-    operation = client.operations[name]
-    if isinstance(operation.action, Flow):
-        return all(_only_reads(client, each) for each in client.operations_within(name)[1:])
-    if operation.meaning.verb in VERBS:
-        return operation.meaning.verb in READ_ONLY
-    if isinstance(operation.action, Http):
-        return operation.action.method in ("GET", "HEAD")
-    return not operation.parameters
-
-
 def _is_plain_query(client: Client, name: str) -> bool:
     """Return whether an operation reads something other than the data that checkers know."""
-    return client.operations[name].meaning.verb not in VERBS and _only_reads(client, name)
+    return client.operations[name].meaning.verb not in VERBS and only_reads(client, name)

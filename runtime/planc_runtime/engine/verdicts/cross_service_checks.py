@@ -20,6 +20,7 @@ from planc_runtime.checkers.cross_service.repeats_across_restarts import to_repe
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
+from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -33,7 +34,7 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     names_of,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
-from planc_runtime.engine.verdicts.selected_fields import selects_fields
+from planc_runtime.engine.verdicts.selected_fields import selects_fields, supplied_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -249,10 +250,10 @@ class CrossServiceChecks:
         keyed = wanted.each is not None
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
-        selects = selects_fields(wanted.second, columns, left_out) and left_out.isdisjoint(columns)
-        return agreement_verdict(
-            subjects, within, self._faults(), keyed=keyed, selects_fields=selects
-        )
+        required = left_out.intersection(columns)
+        if left_out and not selects_fields(wanted.second, columns, left_out):
+            required |= supplied_fields(left_out, sent_operations(self.oplog, self.phases))
+        return agreement_verdict(subjects, within, self._faults(), keyed=keyed, required=required)
 
     async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
         for first, second, subject in queue:

@@ -1,18 +1,21 @@
-"""Test of whether a plan has chosen the fields that a source of `agrees with` returns.
+"""Tests of whether the second source of `agrees with` may lack a field of the first.
 
-A source that lacks a field looks the same whether it has lost the field or was never asked for it.
-Only the plan can tell: `select id, amount` leaves the other columns out on purpose, and
-`GET "/ledger"` does not.
+A source that lacks a field looks the same whether it has lost the field or never had it. Only the
+plan can tell: `select id, amount` leaves the other columns out on purpose, and a field that no
+request has supplied, such as a link, is made by the first source.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
+from planc_runtime.engine.clients.sent_operations import only_reads
+from planc_runtime.history.operation import Operation
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Call, Items, Record, Text
+from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.requests import Command, Http, Line, ProtocolRequest, Query, Redis
 
@@ -33,6 +36,27 @@ def selects_fields(step: Step, returned: Collection[str], missing: Collection[st
     return not _ALL_COLUMNS.search(text) and all(
         re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text, re.IGNORECASE) for name in returned
     )
+
+
+def supplied_fields(fields: Iterable[str], sent: Iterable[tuple[Client, Operation]]) -> set[str]:
+    """Return the fields that requests have supplied. Without such requests, any field is data."""
+    samples = {(client, o.f): o.args for client, o in sent}
+    parts = [
+        (client.operations[name].parameters, client.operations[name].action, _keys(arguments))
+        for (client, name), arguments in samples.items()
+        if not only_reads(client, name)
+    ]
+    words = {_plain(word) for text in _literals(parts) for word in re.findall(r"\w+", text)}
+    return {name for name in fields if not parts or _plain(name) in words}
+
+
+def _keys(arguments: Iterable[Any]) -> list[str]:
+    return [str(key) for each in arguments if isinstance(each, Mapping) for key in each]
+
+
+def _plain(name: str) -> str:
+    """Return one spelling for `unit_price` and `unitPrice`."""
+    return name.replace("_", "").lower()
 
 
 def _literals(part: Any) -> Iterator[str]:

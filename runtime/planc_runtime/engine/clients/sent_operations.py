@@ -1,0 +1,35 @@
+"""The operations that a scenario has sent, and which of them can have stored data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.history.operation import Operation
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.requests import Http
+from planc_vocabulary.operation_verbs import VERBS
+
+
+def sent_operations(oplog: OperationLog, phases: RunPhases) -> Iterator[tuple[Client, Operation]]:
+    """Yield the operations of calls and workloads, each with its client."""
+    yield from ((client, o) for (client, _), calls in oplog.calls.items() for o in calls)
+    loads = {each.name: each.client for each in phases.workloads}
+    for each in oplog.history:
+        if (client := loads.get(each.workload)) and each.f in client.operations:
+            yield client, each
+
+
+def only_reads(client: Client, name: str) -> bool:
+    """Return whether an operation stores nothing, as far as its declaration shows."""
+    operation = client.operations[name]
+    if isinstance(operation.action, Flow):
+        return all(only_reads(client, each) for each in client.operations_within(name)[1:])
+    if operation.meaning.verb in VERBS:
+        return operation.meaning.verb in READ_ONLY
+    if isinstance(operation.action, Http):
+        return operation.action.method in ("GET", "HEAD")
+    return not operation.parameters
