@@ -53,7 +53,7 @@ class Guarded(Conditional):
 
     # --- endings ---
 
-    async def on_answer(self, status):
+    async def on_answer(self, status, **_):
         if status == "reset":
             raise ConnectionError
         return Status(int(status))

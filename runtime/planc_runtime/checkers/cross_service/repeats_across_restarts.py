@@ -54,6 +54,6 @@ def _is_answered_after(request: Request, restart: Fault) -> bool:
         return False
     if request.acknowledged or operation.reply_class in REFUSED:
         return True
-    # Some services answer a duplicate with 500. During the outage, that status proves nothing.
+    # Some services answer a duplicate with 500. During the outage, that status can have any cause.
     is_error = operation.outcome is Outcome.UNKNOWN and operation.reply_class not in UNANSWERED
     return is_error and operation.invoked >= (inf if restart.end is None else restart.end)
