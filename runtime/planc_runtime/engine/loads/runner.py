@@ -205,7 +205,7 @@ class LoadRunner:
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        where = self.client_factory.endpoints(client, nodes)
+        where = self.client_factory.endpoints(client, nodes, listed=workload.nodes is not None)
         members = []
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"
