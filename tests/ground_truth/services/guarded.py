@@ -16,6 +16,8 @@ class Guarded(Conditional):
         self.session_file = node.data / "session"
         if self.has("loses_sessions", "forbids_lost_sessions", "redirects_lost_sessions"):
             self.session_file.unlink(missing_ok=True)
+        if self.after_restart("loses_last"):
+            self.orders.pop()
         self.keys = set() if self.has("forgets_keys") else set(self.orders)
 
     # --- sessions ---

@@ -74,10 +74,12 @@ class PrivateState:
         copies.
         """
         if self._shadowed[0] != len(sys.modules):
-            tops = set(map(_top_level, sys.modules))
+            # Another thread may import a module meanwhile.
+            loaded = list(sys.modules)
+            tops = set(map(_top_level, loaded))
             owned = set(filter(self._owns, (tops - ALWAYS_SHARED) | (tops & self._folder_modules)))
-            names = [name for name in sys.modules if _top_level(name) in owned] if owned else []
-            self._shadowed = len(sys.modules), names
+            names = [name for name in loaded if _top_level(name) in owned] if owned else []
+            self._shadowed = len(loaded), names
         return self._shadowed[1]
 
     def _owns(self, top: str) -> bool:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
 from math import inf
+from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.cross_service.appearances import Request
+from planc_runtime.checkers.cross_service.appearances import Request, Snapshot
+from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import REFUSED, UNANSWERED
@@ -42,6 +44,13 @@ def to_repeat(requests: Sequence[Request], restarts: Sequence[Fault]) -> list[Op
         latest = {canonical(each.id): each.operation for each in own}
         found.update(list(latest.items())[-_REPEATS:])
     return list(found.values())
+
+
+def has_appeared(id_: Any, snapshots: Sequence[Snapshot]) -> bool:
+    """Return whether the latest poll shows an id. Repeating a lost request would hide the loss."""
+    ids, normalizer = snapshots[-1].ids if snapshots else (), Normalizer()
+    normalizer.learn([id_, *ids])
+    return normalizer.key(id_) in map(normalizer.key, ids)
 
 
 def _before(requests: Sequence[Request], restart: Fault) -> list[Request]:

@@ -16,7 +16,7 @@ from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
-from planc_runtime.checkers.cross_service.repeats_across_restarts import to_repeat
+from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
@@ -60,6 +60,8 @@ _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
 _CONCURRENCY = 4
 _REPEAT_PAUSE = 0.1
+_REPEAT_SHARE = 0.75
+"""The part of a bound in which requests are repeated. A duplicate needs the rest to appear."""
 _CRASHES = ("crash", "lose_unsynced")
 _FEW_KEYS = 50
 """With more keys than this, those that agree are not read again before the deadline."""
@@ -118,11 +120,12 @@ class CrossServiceChecks:
         error = ""
 
         async def poll() -> None:
-            nonlocal snapshots, error
-            snapshots, error = await self._snapshots(wanted, since + within, within)
+            nonlocal error
+            error = await self._poll(wanted, snapshots, since + within, within)
 
         if repeats := self._to_repeat(wanted):
-            await run_concurrently([poll(), self._repeat(wanted, repeats, since + within / 2)])
+            repeating = self._repeat(wanted, repeats, snapshots, since + within * _REPEAT_SHARE)
+            await run_concurrently([poll(), repeating])
         else:
             await poll()
         # Operations that were in flight may have completed during the polls.
@@ -152,11 +155,20 @@ class CrossServiceChecks:
             return []
         return to_repeat(requests, self._restarts(requests[0].operation.invoked))
 
-    async def _repeat(self, wanted: Appears, operations: list[Operation], deadline: float) -> None:
-        """Send operations again, each until the service has processed it or time has run out."""
+    async def _repeat(
+        self,
+        wanted: Appears,
+        operations: list[Operation],
+        snapshots: list[Snapshot],
+        deadline: float,
+    ) -> None:
+        """Send operations again once they have appeared, each until the service processes it."""
         clusters = {each.name: each.on.name for each in self.phases.workloads}
         for each in operations:
             while self.context.now() < deadline:
+                if not has_appeared(self._request(wanted, each).id, snapshots):
+                    await asyncio.sleep(_REPEAT_PAUSE)
+                    continue
                 reply = await self.reader.executor.repeat(
                     wanted.operations.client, each, clusters.get(each.workload)
                 )
@@ -169,11 +181,10 @@ class CrossServiceChecks:
             return ids
         return [each for each in ids if not self.oplog.is_earlier_value(each)]
 
-    async def _snapshots(
-        self, wanted: Appears, deadline: float, within: float
-    ) -> tuple[list[Snapshot], str]:
-        """Poll the query until one poll at the deadline succeeds. Also return the last error."""
-        snapshots: list[Snapshot] = []
+    async def _poll(
+        self, wanted: Appears, snapshots: list[Snapshot], deadline: float, within: float
+    ) -> str:
+        """Add snapshots until one poll at the deadline succeeds, and return the last error."""
         latest: dict[str, list[Any]] = {}
         known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
         are_records = isinstance(next((each for each in known if each is not None), None), Mapping)
@@ -196,7 +207,7 @@ class CrossServiceChecks:
                     snapshots.append(Snapshot(began, ended, latest[node], node, final))
             attempts += is_due
             if is_due and (not errors or attempts >= _ATTEMPTS):
-                return snapshots, "; ".join(errors)
+                return "; ".join(errors)
             pause, left = next(pauses), deadline - self.context.now()
             await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
             is_due = is_due or left <= pause
