@@ -117,7 +117,7 @@ REPEATS = {
     "keys that survive": ("healthy", "", f"{CRASH}\n{PER}", "passed", "3 across a restart"),
     "a repeat gets 409": ("conflicts", "", f"{CRASH}\n{PER}", "passed", "3 across a restart"),
     "keys in memory": ("forgets_keys", "", f"{CRASH}\n{PER}", "failed", "3 duplicated"),
-    "a repeat hides no loss": ("loses_last", "", f"{CRASH}\n{PER}", "failed", "1 lost"),
+    "a repeat hides no loss": ("loses_last", "", f"{CRASH}\n{PER}", "failed", "1 missing"),
     "of one workload": ("forgets_keys", "", f"{CRASH}\n{OF}", "failed", "3 duplicated"),
     "calls": ("forgets_keys", "", f"{BY_CALLS}\n{PER}", "failed", "1 duplicated"),
     "at least once": (
