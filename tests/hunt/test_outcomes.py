@@ -110,9 +110,9 @@ def saved() -> list[str]:
 @pytest.mark.parametrize("verdict", ["inconclusive", "interrupted", "error", "skipped", "invalid"])
 def test_one_schedule_that_does_not_pass_is_kept_and_prevents_status_0(verdict: str) -> None:
     def rule(trial: Trial) -> TrialResult:
-        if len(executor.trials) == 2 and verdict == "invalid":
+        if len(executor.trials) == 1 and verdict == "invalid":
             raise InvalidTrialError("why")
-        return TrialResult(verdict, reason="why") if len(executor.trials) == 2 else PASSED
+        return TrialResult(verdict, reason="why") if len(executor.trials) == 1 else PASSED
 
     executor = Executor(rule)
     assert exit_status(hunt(executor, 3)) == 3
@@ -222,10 +222,10 @@ def test_a_finding_does_not_mask_another_symptom_and_first_stops_at_it() -> None
 @pytest.mark.parametrize(
     ("kind", "label"), [("skew", "clock skew"), ("lose_unsynced", "a power cut")]
 )
-def test_unclaimed_faults_come_last_and_are_labelled(kind: str, label: str) -> None:
+def test_unclaimed_faults_are_labelled_and_random_ones_come_last(kind: str, label: str) -> None:
     executor = Executor(lambda trial: failed() if kind in kinds(trial) else PASSED)
-    hunt(executor, 6)
-    assert not any(kinds(each) & {"skew", "lose_unsynced"} for each in executor.trials[:4])
+    hunt(executor, 9)
+    assert not any("skew" in kinds(each) for each in executor.trials[:7])
     assert f"It needs {label}, which the plans do not claim to tolerate." in saved()[0]
     assert exit_status(hunt(executor, 6, service="tolerates delays, crash")) == 0
 
@@ -238,6 +238,40 @@ def test_a_power_cut_is_not_blamed_for_a_bug_that_a_crash_shows() -> None:
 
     hunt(rule, 6)
     assert "do not claim" not in saved()[0]
+
+
+def test_an_unclaimed_fault_is_not_blamed_unless_a_run_without_it_has_passed() -> None:
+    def rule(trial: Trial) -> TrialResult:
+        executor.stops = 2 * ("lose_unsynced" in kinds(trial))
+        return failed() if executor.stops else PASSED
+
+    executor = Executor(rule)
+    hunt(executor, 6)
+    assert "It has a power cut. The hunt could not check" in saved()[0]
+
+
+def test_a_hunt_opens_with_a_crash_and_a_power_cut() -> None:
+    executor = Executor(lambda _: PASSED)
+    hunt(executor, 2)
+    crashes, power_cut = (" ".join(print_plan(each).split()) for each in executor.trials)
+    assert re.findall(r"crash (\w+) for", crashes) == ["n1", "n2", "n3"]
+    assert "lose unsynced writes of all of store" in power_cut
+
+
+def test_every_base_scenario_gets_a_turn_before_any_gets_a_second() -> None:
+    executor = Executor(lambda _: PASSED)
+    body = "".join(f'{BODY}\n}}\nscenario "s{number}" {{\n' for number in range(4)) + BODY
+    hunt(executor, 5, body=body, service="tolerates crash")
+    assert len({each.base.title for each in executor.trials}) == 5
+
+
+def test_an_inconclusive_schedule_keeps_its_logs_and_history() -> None:
+    Path("run/logs").mkdir(parents=True)
+    for name in ("logs/n1.log", "history.jsonl", "data"):
+        Path("run", name).write_text(name)
+    hunt(lambda _: TrialResult("inconclusive", folder=Path("run")))
+    kept = Path("unresolved/inconclusive_1").rglob("*.*")
+    assert sorted(each.read_text() for each in kept) == ["history.jsonl", "logs/n1.log"]
 
 
 def test_a_failure_with_too_many_nodes_down_is_labelled() -> None:

@@ -15,7 +15,7 @@ from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, TrialResult, TrialViolation
-from planc.hunt.unclaimed_faults import unclaimed_needs
+from planc.hunt.unclaimed_faults import unclaimed_needs, with_claimed_faults
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
@@ -91,6 +91,8 @@ class _Confirmation:
         self._is_real_stack = trial.base.is_stack and not confirmer.deterministic
         self._is_cut_short = False
         self._catches = False
+        self._is_need_proven = False
+        """Whether the final schedule has passed with claimed faults in place of unclaimed ones."""
 
     def finish(self) -> Finding:
         draft = self._format([_NOT_SHRUNK])
@@ -100,6 +102,7 @@ class _Confirmation:
             notes = ["It is neither shrunk nor replayed, because each run would take as long."]
         else:
             notes = [*self._shrink()]
+            self._control_with_claimed_faults()
             notes += self._control_without_bug()
             notes += self._control_without_faults()
             notes += self._describe_replays()
@@ -111,7 +114,9 @@ class _Confirmation:
         trial, result = self._trial, self._result
         violation = result.reproduced(self._violation) or self._violation
         if needs := unclaimed_needs(trial, result):
-            notes = [f"It needs {needs}, which the plans do not claim to tolerate.", *notes]
+            label = f"It needs {needs}, which the plans do not claim to tolerate."
+            unproven = f"It has {needs}. The hunt could not check whether the failure needs that."
+            notes = [label if self._is_need_proven else unproven, *notes]
         notes = [*notes, self._remark] if self._remark else notes
         path = self._store.reserve_path(trial, violation, draft)
         timeline = (_TIMELINE_HEADING, *result.timeline) if result.timeline else ()
@@ -220,6 +225,19 @@ class _Confirmation:
             yield f"It failed in {sum(outcomes)} of {len(outcomes)} runs."
 
     # --- controls ---------------------------------------------------------------------------------
+
+    def _control_with_claimed_faults(self) -> None:
+        """Try the shrunk schedule again without its unclaimed faults, before they are blamed."""
+        for candidate in with_claimed_faults(self._trial):
+            if self._outcomes.get(candidate) is False:
+                continue
+            result = self._attempt(candidate, None, reserve=1)
+            if result.verdict in _UNFINISHED:
+                return
+            if self._reproduces(result):
+                self._trial, self._result = candidate, result
+                break
+        self._is_need_proven = not (self._is_cut_short and self._result.excess_down)
 
     def _control_without_bug(self) -> Iterator[str]:
         trial, bug = self._trial, self._trial.planted_bug

@@ -46,7 +46,7 @@ def _describe_faults(model: FaultModel) -> str:
     text += f" ({model.origin})"
     if model.unclaimed:
         extras = ", ".join(DESCRIPTIONS[kind] for kind in sorted(model.unclaimed))
-        text += f"; in the last third also {extras}, which no plan claims to tolerate"
+        text += f"; also {extras}, which no plan claims to tolerate"
     return text
 
 

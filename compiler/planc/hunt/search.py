@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from dataclasses import replace
-from random import Random
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
@@ -19,6 +18,7 @@ from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.run_watchdog import WAITING
+from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
@@ -31,16 +31,11 @@ from planc.hunt.trial_result import (
     TrialViolation,
     ViolationKey,
 )
-from planc.hunt.unclaimed_faults import unclaimed_kinds
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.syntax import nodes as n
 from planc_vocabulary.result_kinds import ResultKind
 
-_ANY_NODE_WEIGHT = 3
-"""The relative weight of a base scenario whose clients call any node."""
-_WINDOW_SHARE = 0.2
-"""On real servers, the share of the remaining time that the faults of one schedule may take."""
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
 
@@ -70,16 +65,8 @@ class Search:
         self._unresolved = unresolved or UnresolvedSchedules()
         confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
         self._triage = Triage(confirmer, self.stats, self._unresolved)
-        self._bases = [
-            base
-            for base in bases
-            for _ in range(_ANY_NODE_WEIGHT if base.routes_to_any_node else 1)
-        ]
-        Random(seed).shuffle(self._bases)
+        self._order = ScheduleOrder(bases, self.generator, seed, self.budget)
         self._executor = executor
-        self._seed = seed
-        self._generated: Counter[bool] = Counter()
-        """The number of schedules, by whether they belong to the last stage."""
         self._is_satisfied = False
         self._lock = threading.Lock()
         self._generator_lock = threading.Lock()
@@ -149,7 +136,7 @@ class Search:
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
             self.budget.record(result.seconds)
         if result.verdict != "passed" and not result.violations:
-            self._unresolved.add(result.verdict, trial, result.reason)
+            self._unresolved.add(result.verdict, trial, result.reason, result.folder)
         return trial, result
 
     def investigate(self, trial: Trial, result: TrialResult) -> Finding | None:
@@ -160,27 +147,9 @@ class Search:
     def _next_trial(self) -> Trial | None:
         # The lock makes a schedule depend on the seed and its number, not on thread timing.
         with self._generator_lock:
-            bases = [e for e in self._bases if e.location not in self.stats.excluded]
-            total = self._generated.total()
-            if self._executor.stops or not bases or not self._has_time(0.0):
+            if self._executor.stops or not self._has_time(0.0):
                 return None
-            if not self.budget.allows_schedule(total):
-                return None
-            if not self.budget.deterministic:
-                self.generator.window_limit = self.budget.remaining() * _WINDOW_SHARE * 1000
-            extras = [
-                (base, kind)
-                for base in (bases if self.budget.is_in_last_stage(total) else ())
-                for kind in unclaimed_kinds(base)
-                if kind not in self.generator.unsupported
-            ]
-            self._generated[bool(extras)] += 1
-            number = self._generated[bool(extras)]
-            if not extras:
-                base = bases[number % len(bases)]
-                return self.generator.generate(base, Random(f"{self._seed}/{number}"))
-            base, kind = extras[number % len(extras)]
-            return self.generator.generate(base, Random(f"{self._seed}/extra/{number}"), kind)
+            return self._order.next_trial(self.stats.excluded)
 
     def _track_errors(self, base: BaseScenario, result: TrialResult) -> None:
         with self._lock:

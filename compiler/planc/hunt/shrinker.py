@@ -15,8 +15,8 @@ from planc.hunt.parameter_variation import (
     with_planned_clients,
 )
 from planc.hunt.trial import Trial
+from planc.hunt.unclaimed_faults import with_claimed_faults
 from planc.syntax import nodes as n
-from planc.syntax.traversal import with_fields
 
 FailurePredicate = Callable[[Trial], bool]
 
@@ -41,7 +41,7 @@ def isolate_faults(trial: Trial, fails: FailurePredicate) -> Trial:
     In real time, a shorter fault or a lighter load may fail once by luck, and rarely again.
     """
     trial = _first_failing(_planned_clients(trial), fails, 1) or trial
-    trial = _first_failing(_claimed_faults_only(trial), fails, 1) or trial
+    trial = _first_failing(with_claimed_faults(trial), fails, 1) or trial
     trial = _remove_faults(_shortest_prefix(trial, fails, shorten=True), fails)
     return _first_failing(list(_shorter_loads(trial))[-1:], fails, 1) or trial
 
@@ -54,7 +54,7 @@ def shrink(
         # A measure is only comparable over the same load.
         return _remove_faults(_shortest_prefix(trial, fails, shorten=False), fails)
     trial = _first_failing(_planned_clients(trial), fails, 1 if real_time else None) or trial
-    trial = _first_failing(_claimed_faults_only(trial), fails, 1) or trial
+    trial = _first_failing(with_claimed_faults(trial), fails, 1) or trial
     trial = _shortest_prefix(trial, fails, shorten=real_time)
     trial = _first_failing(_shorter_loads(trial), fails, 1) or trial
     trial = _remove_faults(trial, fails)
@@ -89,24 +89,6 @@ def _first_failing(
 def _planned_clients(trial: Trial) -> Iterator[Trial]:
     if (base := with_planned_clients(trial.base)) != trial.base:
         yield replace(trial, base=base)
-
-
-def _claimed_faults_only(trial: Trial) -> Iterator[Trial]:
-    """Remove the faults that no plan claims to tolerate, or turn power cuts into crashes."""
-    kinds = [getattr(each.statements[0], "kind", None) for each in trial.schedule]
-    if trial.extra_kind not in kinds:
-        return
-    entries = list(zip(kinds, trial.schedule, strict=True))
-    yield replace(trial, schedule=tuple(e for kind, e in entries if kind != trial.extra_kind))
-    can_crash = all("crash" in each.tolerated.kinds for each in trial.base.fault_models)
-    if trial.extra_kind == "lose_unsynced" and can_crash:
-        crashes = (
-            replace(each, statements=(with_fields(each.statements[0], kind="crash"),))
-            if kind == trial.extra_kind and not each.from_scenario
-            else each
-            for kind, each in entries
-        )
-        yield replace(trial, schedule=tuple(crashes))
 
 
 def _shortest_prefix(trial: Trial, fails: FailurePredicate, *, shorten: bool) -> Trial:

@@ -2,23 +2,26 @@
 
 A stack has no leader to aim at. Its bugs are in the handling of a dependency that fails, so each
 fault hits one service or the link to one of its dependencies. Stacks run in real time, and starting
-one is slow, so a schedule visits several different targets.
+one is slow, so a schedule visits several different targets. Faults overlap, because a service that
+survives each of two faults may still lose what it was retrying during the first.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from random import Random
 
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
-from planc.hunt.syntax_node_helpers import GENERATED, duration, name, quantity
+from planc.hunt.syntax_node_helpers import GENERATED, duration, name, quantity, words_in
 from planc.syntax import nodes as n
 
 _FAULTS = 5
 _DURATIONS = (1000, 2000, 3000)
 """Milliseconds. The longer ones exceed the timeouts with which services usually call each other."""
 _DELAYS = (100, 300, 1000)
+_OVERLAP_PROBABILITY = 0.4
 _GAPS = (500, 1000, 2000)
 _SERVICE_KINDS = ("restart", "crash", "pause", "isolate", "cut", "lose_unsynced", "skew")
 _SKEWS = (-10, -1, 1, 10)
@@ -26,19 +29,33 @@ _LINK_KINDS = ("partition", "partition_one_way", "slow")
 
 
 def stack_schedule(random: Random, models: Sequence[FaultModel], window: int) -> Schedule:
-    """Generate faults that follow each other, and end within `window` milliseconds."""
+    """Generate faults that follow or overlap each other, and end within `window` milliseconds."""
     pools = [list(_service_faults(random, models)), list(_link_faults(random, models))]
     schedule: list[ScheduledFault] = []
-    at = 1000
+    at = end = 1000
     while any(pools) and len(schedule) < _FAULTS and at < window:
         pool = random.choice([each for each in pools if each])
         fault = pool.pop(random.randrange(len(pool)))
         length = 0 if fault.kind == "cut" else min(random.choice(_DURATIONS), window - at)
-        schedule.append(
-            ScheduledFault(at, length, (fault,), nodes_down=int(fault.kind in DOWN_KINDS))
-        )
-        at += length + random.choice(_GAPS)
+        entry = ScheduledFault(at, length, (fault,), nodes_down=int(fault.kind in DOWN_KINDS))
+        if any(each.end >= at and _conflict(each, entry, models) for each in schedule):
+            at = end + random.choice(_GAPS)
+            entry = replace(entry, at=at)
+        if entry.end > window:
+            break
+        schedule.append(entry)
+        end = max(end, entry.end)
+        overlaps = length and random.random() < _OVERLAP_PROBABILITY
+        at = at + length // 2 if overlaps else end + random.choice(_GAPS)
     return tuple(schedule)
+
+
+def _conflict(first: ScheduledFault, second: ScheduledFault, models: Sequence[FaultModel]) -> bool:
+    """Return whether two faults hit the nodes of one cluster, which could exceed its limit."""
+    words = words_in(first.statements), words_in(second.statements)
+    kinds = {e.kind for e in (*first.statements, *second.statements) if isinstance(e, n.Fault)}
+    is_on_nodes = kinds.isdisjoint(_LINK_KINDS)
+    return is_on_nodes and any(all(e.intersection(m.nodes) for e in words) for m in models)
 
 
 def _service_faults(random: Random, models: Sequence[FaultModel]) -> Iterator[n.Fault]:

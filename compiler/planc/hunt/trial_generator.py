@@ -5,7 +5,7 @@ schedule.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from random import Random
@@ -26,6 +26,7 @@ from planc.hunt.fault_schedule_strategies import (
     applicable_strategies,
     generate_schedule,
 )
+from planc.hunt.opening import OpeningSchedule
 from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
 from planc.hunt.random_schedules import random_schedule
 from planc.hunt.stack_schedules import stack_schedule
@@ -83,6 +84,12 @@ class TrialGenerator:
             if not extra_kind or extra_kind in kinds:
                 break
         return replace(trial, extra_kind=extra_kind)
+
+    def opening_trial(self, fixed: OpeningSchedule, random: Random) -> Trial:
+        """Return a schedule of the opening on the scenario's own cluster and load."""
+        base = replace(fixed.base, variants=())
+        trial = self._with_schedule(base, _after_operator(base, fixed.schedule, 1000), random)
+        return replace(trial, extra_kind=fixed.extra_kind)
 
     def _models(self, extra_kind: str, alone: bool, base: BaseScenario) -> list[FaultModel]:
         """Return the fault models for generation. Those of the trial remain the claimed ones."""
@@ -146,7 +153,12 @@ class TrialGenerator:
             schedule = random_schedule(random, models, min(window, _WINDOW_TIME_SCALES * 1000))
         else:
             schedule = stack_schedule(random, models, window)
-        schedule = sort_by_time(_merge_own_schedule(random, base, schedule, 1000))
+        return self._with_schedule(base, _merge_own_schedule(random, base, schedule, 1000), random)
+
+    def _with_schedule(
+        self, base: BaseScenario, faults: Iterable[ScheduledFault], random: Random
+    ) -> Trial:
+        schedule, models = sort_by_time(faults), base.fault_models
         if base.upgrades:
             max_down = None if base.is_stack else min(each.max_down for each in models)
             schedule = sort_by_time(with_upgrades(random, base.upgrades, schedule, max_down))
@@ -225,6 +237,12 @@ def _merge_own_schedule(
     if base.own_schedule and random.random() < _OWN_FAULTS_PROBABILITY:
         mild = (fault for fault in schedule if not fault.nodes_down and random.random() < 0.3)
         return [*base.own_schedule, *mild]
+    return _after_operator(base, schedule, time_scale)
+
+
+def _after_operator(
+    base: BaseScenario, schedule: Schedule, time_scale: int
+) -> list[ScheduledFault]:
     actions = [each for each in base.own_schedule if each.is_operator_action]
     # The actions come before the faults, because a call without a response would end the run.
     early = [replace(each, at=(index + 1) * time_scale) for index, each in enumerate(actions)]

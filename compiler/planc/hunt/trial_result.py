@@ -36,6 +36,7 @@ NOT_STARTED = "not started"
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
 _TIME_RESOLUTION = 1e-4
+_EXIT_LINES = 8
 _IDLE_FAULTS = frozenset(
     {ResultKind.FAULT_NOT_APPLIED, ResultKind.FAULT_WITHOUT_EFFECT, ResultKind.FAULT_WITHOUT_LOAD}
 )
@@ -94,6 +95,8 @@ class TrialResult:
     """Whether the runtime has found that a busy host may explain the result."""
     unsupported_fault: str = ""
     """The kind of fault because of which the backend has skipped the run."""
+    folder: Path | None = field(default=None, compare=False)
+    """The run's logs and history. The next run of the same worker replaces them."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -145,6 +148,7 @@ def read_trial_result(
         is_vacuous=bool(undecided) and kinds <= _LACK_OF_LOAD,
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
+        folder=folder,
     )
 
 
@@ -192,9 +196,7 @@ def _violations(
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
             measured = f"{'; '.join(each.evidence[:2])} ({measured})"
-        evidence = tuple(
-            map(_printable, each.evidence if each.kind is ResultKind.RUNAWAY else each.log_lines)
-        )
+        evidence = tuple(map(_printable, _quoted_lines(each)))
         text = " ".join((text or _subject(each)).split())
         violations.append(
             TrialViolation(
@@ -208,6 +210,13 @@ def _violations(
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
+
+
+def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
+    if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
+        # The first line names a log that the hunt does not keep.
+        return ["the node's log ends with:", *failed.evidence[1:][-_EXIT_LINES:]]
+    return failed.evidence if failed.kind is ResultKind.RUNAWAY else failed.log_lines
 
 
 def _printable(text: str) -> str:

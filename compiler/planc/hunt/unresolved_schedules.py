@@ -14,6 +14,7 @@ from planc.hunt.trial import Trial
 
 _MAX_PER_OUTCOME = 20
 _COMMENT_WIDTH = 96
+_EVIDENCE = ("logs", "history.jsonl", "events.jsonl", "summary.json")
 
 
 class UnresolvedSchedules:
@@ -26,7 +27,8 @@ class UnresolvedSchedules:
         if folder is not None:
             shutil.rmtree(folder, ignore_errors=True)
 
-    def add(self, outcome: str, trial: Trial, reason: str) -> None:
+    def add(self, outcome: str, trial: Trial, reason: str, run: Path | None = None) -> None:
+        """Save a schedule, with the logs and the history from the folder of its run."""
         with self._lock:
             self.counts[outcome] += 1
             number = self.counts[outcome]
@@ -40,3 +42,14 @@ class UnresolvedSchedules:
         self.folder.mkdir(parents=True, exist_ok=True)
         text = print_plan(trial, comments, catches=False)
         write_atomically(self.folder / f"{outcome}_{number}.plan", text)
+        if run is not None and run.is_dir():
+            _copy_evidence(run, self.folder / f"{outcome}_{number}")
+
+
+def _copy_evidence(run: Path, target: Path) -> None:
+    target.mkdir()
+    for path in (run / name for name in _EVIDENCE):
+        if path.is_dir():
+            shutil.copytree(path, target / path.name)
+        elif path.exists():
+            shutil.copy(path, target)

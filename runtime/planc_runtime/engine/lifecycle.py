@@ -171,12 +171,14 @@ class Lifecycle:
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""
         self.outcome.fill_in()
-        if self.config.options.verdict_only:
+        summary, verdict_only = self.recorder.summary, self.config.options.verdict_only
+        if verdict_only and summary.verdict is ScenarioVerdict.PASSED:
             return
         path = self.config.folder / "history.jsonl"
         with writing(path):
             self.oplog.history.write_jsonl(path)
-        self.monitors.store(self.topology.nodes(), self.recorder.summary.faults)
+        if not verdict_only:
+            self.monitors.store(self.topology.nodes(), summary.faults)
 
     async def _tear_down(self) -> None:
         """Close what the engine opened. The backend stops the nodes and closes the world."""

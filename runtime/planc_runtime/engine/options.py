@@ -27,7 +27,7 @@ class Options:
     debug: bool = False
     """True to start a debugger when an expectation fails."""
     verdict_only: bool = False
-    """True to write only the summary and events, without power, history or messages."""
+    """True to write no power and no messages, and no history if the scenario passes."""
     simulator: int | None = None
     """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
     control: str | None = None

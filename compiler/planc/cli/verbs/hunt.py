@@ -30,17 +30,17 @@ def main(arguments: Sequence[str]) -> int:
     from planc.project.project import Project
     from planc.runner.stack_backend import default_backends
 
-    if options.on:
-        require_backend(options.on)
-    require_opt_in([options.on], options.allow_hosts)
+    project = Project.of(options.paths)
+    backend = options.on or project.config.backend
+    require_backend(backend)
+    require_opt_in([backend], options.allow_hosts)
     if options.allow_hosts and options.dask:
         raise UsageError("`--allow-host` needs the whole hunt on this host", "leave out `--dask`")
-    target = kubernetes_options.read_target(options, [options.on])
-    project = Project.of(options.paths)
+    target = kubernetes_options.read_target(options, [backend])
     compiled = compile_plans(project, options.paths, "full")
     if compiled is None:
         return CANNOT_RUN
-    options.on = options.on or default_backends(compiled, "sim")[0]
+    options.on = options.on or default_backends(compiled, backend)[0]
     corpus = Corpus(options.corpus) if options.corpus else None
     seed, recorded = options.seed, [each for each in arguments if each]
     if seed is None:
@@ -108,7 +108,7 @@ def _parser() -> Parser:
                   help="seed from which the schedules are generated (default: random)")  # fmt: skip
     parser.option("--plant", action=OnePlant, metavar="BUG", help="enable a planted bug")
     parser.section("execution")
-    parser.backend("the backend (default: sim; docker for Compose)")
+    parser.backend("the backend (default: `backend` of planc.yaml; docker for Compose)")
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
                   help="concurrent runs (default: as many as the host has room for)")  # fmt: skip
     parser.allow_host()

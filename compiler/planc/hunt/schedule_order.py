@@ -1,0 +1,86 @@
+"""The order of a hunt's schedules: the opening, then claimed faults, then unclaimed ones."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Container, Sequence
+from random import Random
+
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.opening import opening
+from planc.hunt.time_budget import Budget
+from planc.hunt.trial import Trial
+from planc.hunt.trial_generator import TrialGenerator
+from planc.hunt.unclaimed_faults import unclaimed_kinds
+
+_ANY_NODE_WEIGHT = 3
+"""The relative weight of a base scenario whose clients call any node."""
+_WINDOW_SHARE = 0.2
+"""On real servers, the share of the remaining time that the faults of one schedule may take."""
+
+
+class ScheduleOrder:
+    """A schedule depends only on the seed and its number. The caller serializes the calls."""
+
+    def __init__(
+        self, bases: Sequence[BaseScenario], generator: TrialGenerator, seed: int, budget: Budget
+    ) -> None:
+        self._generator = generator
+        self._seed = seed
+        self._budget = budget
+        self._opening = opening(bases, generator.unsupported)
+        self._turns = _turns(bases, [each.base for each in self._opening], Random(seed))
+        self._generated: Counter[str] = Counter()
+        """The number of schedules of each stage."""
+        self._unclaimed_openings = 0
+
+    @property
+    def generated(self) -> int:
+        return self._generated.total()
+
+    @property
+    def is_in_opening(self) -> bool:
+        return bool(self._opening) and not self._generator.is_plain
+
+    def next_trial(self, excluded: Container[str]) -> Trial | None:
+        """Return the next trial of a base scenario whose location is not excluded."""
+        generator, budget = self._generator, self._budget
+        bases = [each for each in self._turns if each.location not in excluded]
+        if not bases or not budget.allows_schedule(self.generated):
+            return None
+        while self.is_in_opening:
+            fixed = self._opening.pop(0)
+            kinds = {getattr(each.statements[0], "kind", "") for each in fixed.schedule}
+            if fixed.base.location not in excluded and kinds.isdisjoint(generator.unsupported):
+                self._unclaimed_openings += bool(fixed.extra_kind)
+                number = self._count("opening")
+                return generator.opening_trial(fixed, Random(f"{self._seed}/opening/{number}"))
+        if not budget.deterministic:
+            generator.window_limit = budget.remaining() * _WINDOW_SHARE * 1000
+        is_late = budget.is_in_last_stage(self.generated - self._unclaimed_openings)
+        extras = [
+            (base, kind)
+            for base in (bases if is_late else ())
+            for kind in unclaimed_kinds(base)
+            if kind not in generator.unsupported
+        ]
+        if not extras:
+            number = self._count("claimed")
+            base = bases[(number - 1) % len(bases)]
+            return generator.generate(base, Random(f"{self._seed}/{number}"))
+        number = self._count("unclaimed")
+        base, kind = extras[number % len(extras)]
+        return generator.generate(base, Random(f"{self._seed}/extra/{number}"), kind)
+
+    def _count(self, stage: str) -> int:
+        self._generated[stage] += 1
+        return self._generated[stage]
+
+
+def _turns(
+    bases: Sequence[BaseScenario], opened: Sequence[BaseScenario], random: Random
+) -> list[BaseScenario]:
+    """Order the base scenarios so that none gets a second turn before each has had one."""
+    first = random.sample(bases, len(bases))
+    first.sort(key=lambda base: any(base is each for each in opened))
+    return first + [each for each in first if each.routes_to_any_node] * (_ANY_NODE_WEIGHT - 1)
