@@ -14,6 +14,7 @@ from planc_runtime.plan.compound_expr import Between
 from planc_runtime.plan.expr import Expr, describe
 from planc_runtime.plan.fault_formatting import fault_text
 from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_vocabulary.io_steps import Moment, Verb
 
 
 class Action:
@@ -45,6 +46,19 @@ class Links:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class AtStep:
+    """The I/O step that triggers a fault: `before it sends "XADD" to redis occurrence 2`."""
+
+    moment: Moment
+    verb: Verb
+    label: Any
+    subject: Expr | None = None
+    """The nodes that make the step. None stands for `it`, the first target of the fault."""
+    peer: Expr | None = None
+    occurrence: Any = 1
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Fault(Action):
     """One fault. `kind` is its vocabulary name. With `seconds=None` it lasts until it is healed."""
 
@@ -57,6 +71,8 @@ class Fault(Action):
     location: SourceLocation | None = None
     port: str | None = None
     """The name or number of the only port that a link fault affects."""
+    trigger: AtStep | None = None
+    """If it is set, the statement only arms the fault, which is injected when the step comes."""
 
     def describe(self) -> str:
         return fault_text(self)

@@ -1,0 +1,31 @@
+"""The words with which a plan names an I/O step of a node, so that the step can trigger a fault."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+AT_STEP = "at_step"
+"""The capability to trace steps and to trigger faults by them."""
+
+
+class Moment(StrEnum):
+    BEFORE = "before"
+    AFTER = "after"
+
+
+class Verb(StrEnum):
+    SENDS = "sends"
+    """A write to a TCP connection that the node has opened."""
+    ANSWERS = "answers"
+    """A write to a TCP connection that the node has accepted."""
+    CREATES = "creates"
+    WRITES = "writes"
+    SYNCS = "syncs"
+    TRUNCATES = "truncates"
+    RENAMES = "renames"
+    REMOVES = "removes"
+
+    @property
+    def is_message(self) -> bool:
+        """True for a step on the network, which has a peer. All other steps change a file."""
+        return self in (Verb.SENDS, Verb.ANSWERS)
