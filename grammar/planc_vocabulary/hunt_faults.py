@@ -23,7 +23,10 @@ GENERATED_KINDS = DELAY_KINDS | {
     "duplicate",
     "reorder",
 }
-KINDS_BY_NAME = {kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS)}
+DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
+"""Faults that a hunt injects only into single calls, at failure points."""
+POINT_KINDS = DISK_ERRORS | {"crash", "cut", "lose_unsynced"}
+KINDS_BY_NAME = {kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS)}
 """The kinds by the names that plans and planc.yaml use."""
 DELAYS = "delays"
 """The name for all of `DELAY_KINDS` in `tolerates`."""

@@ -17,6 +17,8 @@ from typing import Any
 REQUEST_OPTION = "--planc-request"
 TERMINAL_VARIABLE = "PLANC_TERMINAL"
 """Set in the environment of a session if the runner can hand its terminal to a debugger."""
+ANY_CHECK = 0
+"""The value of `stop_at` that ends a scenario at its first violation, including an exit."""
 _PREFIX = "planc_"
 """The prefix of the attributes of `config.option` that hold the fields."""
 
@@ -54,7 +56,10 @@ class SessionRequest:
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
     stop_at: int | None = None
-    """A line of the plan. The scenario ends as soon as the check on that line has failed."""
+    """A line of the plan. The scenario ends as soon as the check on that line has failed.
+    See also `ANY_CHECK`."""
+    points: str | None = None
+    """The file of an `Exploration` of failure points, which the run continues."""
     progress: str | None = None
     """The file that receives progress lines, or `-` for pytest's own output."""
     watchdog_fd: int | None = None

@@ -34,6 +34,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         verdict_only=True,
         allow_hosts=tuple(request.allow_hosts),
         stop_at=request.stop_at,
+        points=Path(request.points) if request.points else None,
     )
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]

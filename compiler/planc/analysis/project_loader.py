@@ -150,13 +150,13 @@ class Project:
         )
 
     def _add(self, file: SourceTree, node: n.Use, library: SourceTree) -> None:
-        header = library.tree.header
-        if header is not None and header.kind == "plan":
+        header, own = library.tree.header, file.tree.header
+        if header and header.kind == "plan" and own and own.kind == "library":
             file.incomplete = True
             self.problems.report(
                 "use-of-plan",
                 node.path.span,
-                f"`{library.path}` is a plan: only libraries can be used",
+                f"`{library.path}` is a plan: a library can use only libraries",
                 help='move shared declarations into a file that begins with `library "name"`',
             )
             return

@@ -37,7 +37,8 @@ from planc.emit.unit_literals import UNITS, units_of
 from planc_vocabulary.format_versions import MODULE
 
 LibraryPathOf = Callable[[str], str]
-"""Maps a library's path to the path of its module, relative to the module that loads it."""
+"""Maps a library's path to the path of its module, relative to the module that loads it.
+It maps a plan to ""."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,15 +74,17 @@ def view(plan: m.Plan, place: LibraryPathOf | None = None) -> PlanView:
     if place is None:
         names, tests = name_all(plan)
         return _PlanModule(plan, names, plan.declarations).view(tests)
-    names, libraries = name_with_libraries(plan.path, plan.declarations, shared=False)
-    own = tuple(each for each in plan.declarations if each.span.path == plan.path)
+    # The module of a used plan holds its tests, so its declarations are inlined.
+    inlined = {plan.path, *(path for path in plan.uses if not place(path))}
+    names, libraries = name_with_libraries(inlined, plan.declarations, shared=False)
+    own = tuple(each for each in plan.declarations if each.span.path in inlined)
     module = _PlanModule(plan, names, own, load_libraries(libraries, place))
     return module.view(name_tests(names, plan.scenarios))
 
 
 def view_library(library: m.Library, place: LibraryPathOf) -> ModuleView:
     """Lower the declarations of a library."""
-    names, libraries = name_with_libraries(library.path, library.declarations, shared=True)
+    names, libraries = name_with_libraries({library.path}, library.declarations, shared=True)
     own = tuple(each for each in library.declarations if each.span.path == library.path)
     return _Module(
         library.path, f"Library {library.title}", names, own, load_libraries(libraries, place)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import builtins
 import keyword
 import re
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 
 from planc import model as m
 from planc.emit.unicode_identifiers import short_hash, words_of
@@ -111,9 +111,9 @@ def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
 
 
 def name_with_libraries(
-    path: str, declarations: Iterable[m.AnyDeclaration], *, shared: bool
+    paths: Container[str], declarations: Iterable[m.AnyDeclaration], *, shared: bool
 ) -> tuple[Names, dict[str, str]]:
-    """Name a file's own declarations, and name those of libraries as attributes.
+    """Name the declarations of some files, and name those of libraries as attributes.
 
     `shared` means that the file is a library, whose names must be predictable to its users. The
     second result maps the path of each library to its Python name.
@@ -121,7 +121,7 @@ def name_with_libraries(
     names, libraries = Names(), {}
     others = []
     for declaration in declarations:
-        if declaration.span.path != path:
+        if declaration.span.path not in paths:
             others.append(declaration)
         else:
             name = _label(declaration)

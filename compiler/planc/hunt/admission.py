@@ -87,14 +87,19 @@ class Admission:
                 self._changed.notify_all()
 
     def run(
-        self, start: Callable[[], TrialResult], cancelled: Callable[[], bool], *, alone: bool
+        self,
+        start: Callable[[], TrialResult],
+        cancelled: Callable[[], bool],
+        *,
+        alone: bool,
+        may_repeat: bool = True,
     ) -> TrialResult:
         """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
         with self.slot(alone=alone, cancelled=cancelled) as slot:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
-        is_crowded = slot.peak > 1 and (slot.saturated or result.is_overloaded)
+        is_crowded = may_repeat and slot.peak > 1 and (slot.saturated or result.is_overloaded)
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
         if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):

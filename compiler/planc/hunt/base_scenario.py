@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from planc.hunt.check_selection import CheckNote
 from planc.hunt.fault_model import FaultModel
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
+from planc.hunt.sent_operations import SentOperation
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.syntax_printer import Sources
 from planc.syntax import nodes as n
@@ -95,6 +96,10 @@ class BaseScenario:
     planned_workloads: tuple[n.Workload, ...] = ()
     """The workloads before any variation."""
     notes: tuple[CheckNote, ...] = field(default=(), compare=False)
+    operations: tuple[SentOperation, ...] = ()
+    """The operations of the target load."""
+    declared_names: frozenset[str] = frozenset()
+    """The names that the plan and its libraries declare."""
 
     @property
     def location(self) -> str:

@@ -19,6 +19,7 @@ from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
 from planc.hunt.compose_stacks import stack_use, with_compose_links
 from planc.hunt.fault_model import (
+    MIN_RECOVERY_SECONDS,
     FaultKinds,
     build_fault_models,
     clusters_of,
@@ -30,6 +31,7 @@ from planc.hunt.fault_model import (
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.invariant_collector import ServiceInvariants
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
+from planc.hunt.sent_operations import sent_operations
 from planc.hunt.statement_filter import (
     has_declared,
     holds_under_any_faults,
@@ -59,8 +61,6 @@ from planc.syntax.traversal import walk, with_fields
 
 _DEFAULT_LOAD_SECONDS = 10.0
 """The duration of a load whose own duration is not a literal."""
-_MIN_RECOVERY_SECONDS = 30.0
-"""The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
 _SETTLE_SECONDS = 5
 _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
@@ -266,6 +266,13 @@ class _PlanLoader:
             has_faults=has_faults,
             planned_workloads=tuple(e for e in declarations if isinstance(e, n.Workload)),
             notes=tuple(notes),
+            operations=tuple(sent_operations(self._facts.build, plan, target, workloads)),
+            declared_names=frozenset(
+                filter(
+                    None,
+                    (declared_name(e) for f in self._file.reach() for e in f.tree.declarations),
+                )
+            ),
         )
 
     def _own_schedule(self, run: n.Run) -> Iterator[ScheduledFault]:
@@ -387,7 +394,7 @@ class _Steps:
             case _:
                 return statement
         return n.Eventually(
-            GENERATED, quantity(round(max(within, _MIN_RECOVERY_SECONDS)), "s"), condition
+            GENERATED, quantity(round(max(within, MIN_RECOVERY_SECONDS)), "s"), condition
         )
 
 
@@ -404,10 +411,10 @@ def _with_longer_bound(check: n.Node) -> n.Node:
     """Give an invariant across services the time that services need to recover from any fault."""
     assert isinstance(check, n.Expect)
     assert isinstance(check.expectation, n.ExpectAppears | n.ExpectAgrees)
-    seconds = seconds_of(check.expectation.within) or _MIN_RECOVERY_SECONDS
-    if check.invariant or seconds >= _MIN_RECOVERY_SECONDS:
+    seconds = seconds_of(check.expectation.within) or MIN_RECOVERY_SECONDS
+    if check.invariant or seconds >= MIN_RECOVERY_SECONDS:
         return check
-    within = quantity(round(_MIN_RECOVERY_SECONDS), "s")
+    within = quantity(round(MIN_RECOVERY_SECONDS), "s")
     return with_fields(check, expectation=with_fields(check.expectation, within=within))
 
 

@@ -4,6 +4,7 @@ them fail, and writes the reports.
 
 from __future__ import annotations
 
+import shutil
 import time
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, closing
@@ -21,7 +22,8 @@ from planc.hunt.corpus import Corpus
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.overview import overview_lines
 from planc.hunt.parameter_variation import parse_ranges
-from planc.hunt.search import Search
+from planc.hunt.points.reports import PAGE, write_reports
+from planc.hunt.search import Search, Stage
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import markdown_report
@@ -53,6 +55,7 @@ class HuntRequest:
     findings_folder: Path | None = None
     first_only: bool = False
     plain_random: bool = False
+    only_points: bool = False
     started: float = field(default_factory=time.monotonic)
     """The time on the monotonic clock from which `seconds` count."""
 
@@ -65,6 +68,8 @@ class HuntResult:
     report: Path
     unresolved: Path | None = None
     """The folder with the schedules that neither passed nor became a finding, if there are any."""
+    points: Path | None = None
+    """The page with the diagrams of the failure points, if the hunt had that stage."""
 
 
 class HuntObserver(Protocol):
@@ -91,6 +96,11 @@ class Hunt:
         unused: dict[str, str] = {}
         bases = load_base_scenarios(project, plans, request.backend, unused)
         self.bases = _select(bases, request)
+        if request.only_points and not any(base.operations for base in self.bases):
+            raise UsageError(
+                "these plans send no operation, so they have no failure points",
+                "add a `run` with a workload to a scenario",
+            )
         selected = {base.location for base in self.bases}
         for location in (base.location for base in bases if base.location not in selected):
             unused[location] = f"its services do not have the planted bug `{request.planted_bug}`"
@@ -108,7 +118,13 @@ class Hunt:
             report,
             markdown_report(stats, coverage, self.bases, self._request.command, self.overview),
         )
-        return HuntResult(stats, coverage, report, unresolved.folder if unresolved.counts else None)
+        folder = self._project.reports(None) / "hunted" / "points"
+        shutil.rmtree(folder, ignore_errors=True)
+        if stats.points:
+            write_reports(folder, stats.points, is_required=stats.only_points)
+        page = folder / PAGE if stats.points else None
+        kept = unresolved.folder if unresolved.counts else None
+        return HuntResult(stats, coverage, report, kept, page)
 
     def _search(self, observer: HuntObserver, unresolved: UnresolvedSchedules) -> HuntStats:
         request = self._request
@@ -142,6 +158,7 @@ class Hunt:
                 self._ranges,
                 budget,
                 unresolved,
+                _stages(request),
             )
             search.generator.is_plain = request.plain_random
             search.stats.known_states = frozenset(
@@ -156,6 +173,12 @@ class Hunt:
 
             workers = request.workers or workers
             return search.run(workers, observer.tick, report, first_only=request.first_only)
+
+
+def _stages(request: HuntRequest) -> Collection[Stage]:
+    if request.only_points:
+        return [Stage.POINTS]
+    return [Stage.SCHEDULES] if request.plain_random else list(Stage)
 
 
 def unused_seed(used: Collection[int]) -> int:

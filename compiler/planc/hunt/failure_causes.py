@@ -37,6 +37,7 @@ class Cause:
     families: frozenset[str]
     consequences: frozenset[ViolationKey] = frozenset()
     """The other checks that fail in the shrunk schedule."""
+    is_triggered: bool = False
 
     def covers(self, violation: TrialViolation) -> bool:
         return violation.key == self.violation.key or violation.key in self.consequences

@@ -13,8 +13,9 @@ from dataclasses import dataclass, replace
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
+from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
-from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, TrialResult, TrialViolation
+from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, UNFINISHED, TrialResult, TrialViolation
 from planc.hunt.unclaimed_faults import unclaimed_needs, with_claimed_faults
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
@@ -35,7 +36,7 @@ _RUNAWAY_SHRINK_RUNS = 5
 """Each failing run of a livelock spends the whole budget of a run."""
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
-_UNFINISHED = ("interrupted", NOT_STARTED)
+_NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
 
 
@@ -89,17 +90,22 @@ class _Confirmation:
         self._consequences = result.violations
         self._outcomes: dict[Trial, bool] = {}
         self._is_real_stack = trial.base.is_stack and not confirmer.deterministic
+        self._is_triggered = trial.script is not None
         self._is_cut_short = False
         self._catches = False
-        self._is_need_proven = False
+        self._is_need_proven = self._is_triggered
         """Whether the final schedule has passed with claimed faults in place of unclaimed ones."""
 
     def finish(self) -> Finding:
-        draft = self._format([_NOT_SHRUNK])
+        draft = self._format([_NOT_CONTROLLED if self._is_triggered else _NOT_SHRUNK])
         self._store.save(draft)
         if self._violation.text == RUN_ENDS:
             self._is_cut_short = True
             notes = ["It is neither shrunk nor replayed, because each run would take as long."]
+        elif self._is_triggered:
+            # It has one fault and one client already, and milder faults at its step have passed.
+            notes = [*self._control_with_other_triggers(), *self._control_without_faults()]
+            notes += self._describe_replays()
         else:
             notes = [*self._shrink()]
             self._control_with_claimed_faults()
@@ -166,7 +172,7 @@ class _Confirmation:
         # runs are cheap.
         reserve = 1 + bool(original.planted_bug) + 2 * self._confirmer.deterministic
         result = self._attempt(candidate, None, reserve)
-        if result.verdict in _UNFINISHED:
+        if result.verdict in UNFINISHED:
             self._is_cut_short = True
             raise _ShrinkingEndedError
         within_limit = result.excess_down <= self._result.excess_down
@@ -197,13 +203,13 @@ class _Confirmation:
         """Return for each replay that could finish whether it failed."""
         outcomes: list[bool] = []
         while len(outcomes) < count:
-            if (result := self._run_as_finding(self._trial, reserve)).verdict in _UNFINISHED:
+            if (result := self._run_as_finding(self._trial, reserve)).verdict in UNFINISHED:
                 break
             outcomes.append(self._reproduces(result))
         return outcomes
 
     def _describe_replays(self) -> Iterator[str]:
-        enough = _STACK_REPLAYS if self._is_real_stack else REPLAYS
+        enough = _STACK_REPLAYS if self._is_real_stack or self._is_triggered else REPLAYS
         enough = _SIM_REPLAYS if self._confirmer.deterministic else enough
         enough = 1 if self._violation.is_runaway else enough
         outcomes = self._replay(1)
@@ -232,18 +238,34 @@ class _Confirmation:
             if self._outcomes.get(candidate) is False:
                 continue
             result = self._attempt(candidate, None, reserve=1)
-            if result.verdict in _UNFINISHED:
+            if result.verdict in UNFINISHED:
                 return
             if self._reproduces(result):
                 self._trial, self._result = candidate, result
                 break
         self._is_need_proven = not (self._is_cut_short and self._result.excess_down)
 
+    def _control_with_other_triggers(self) -> list[str]:
+        """Run without the planted bug. If that lacks the step, find a trigger that both reach."""
+        notes, original = [*self._control_without_bug()], (self._trial, self._result)
+        if self._catches or self._trial.planted_bug is None:
+            return notes
+        for other in self._trial.alternatives:
+            if self._reproduces(result := self._run_as_finding(other, reserve=1)):
+                self._trial, self._result = other, result
+                other_notes = [*self._control_without_bug()]
+                if self._catches:
+                    step = SyntaxPrinter(original[0].base.sources).one_line
+                    found = step(original[0].schedule[0].statements[0])
+                    return [f"The hunt found it with `{found}`.", *other_notes]
+        self._trial, self._result = original
+        return notes
+
     def _control_without_bug(self) -> Iterator[str]:
         trial, bug = self._trial, self._trial.planted_bug
         if bug is None:
             return
-        is_slow = self._is_real_stack or self._violation.is_runaway
+        is_slow = self._is_real_stack or self._violation.is_runaway or self._is_triggered
         verdicts = []
         for offset in range(1 if is_slow else _CONTROL_RUNS):
             control = replace(trial, planted_bug=None, seed=trial.seed + offset)
@@ -273,7 +295,7 @@ class _Confirmation:
 
 
 def _describe_verdict(verdict: str) -> str:
-    if verdict in _UNFINISHED:
+    if verdict in UNFINISHED:
         return "it was not run, because the hunt ended"
     descriptions = {"passed": "it passes", "failed": "it fails in another way"}
     return descriptions.get(verdict, "the run is inconclusive")

@@ -83,6 +83,13 @@ class Triage:
     def _examine(self, failure: _Failure) -> Iterator[Finding]:
         trial, result = failure.trial, failure.result
         causes, families = self._causes[trial.base.services], families_of(trial, result)
+        # A run of a triggered finding ends at its first violation, so its consequences are unknown.
+        triggered = [each for each in causes if each.is_triggered]
+        if any(each.explains(e, families) for each in triggered for e in result.violations):
+            self._count_duplicate(failure)
+            if rest := without_triggers(trial, [e for e in triggered if e.families <= families]):
+                self._run_remainder(rest, result.seconds)
+            return
         explaining: list[Cause] = []
         is_duplicate = True
         for violation in result.violations:
@@ -119,7 +126,9 @@ class Triage:
         families = families_of(finding.trial, finding.result) if finding.is_shrunk else frozenset()
         consequences = frozenset(each.key for each in finding.result.violations)
         for each in {violation, finding.violation}:
-            cause = Cause(finding.plan.path, each, families, consequences)
+            cause = Cause(
+                finding.plan.path, each, families, consequences, finding.trial.is_at_points
+            )
             known = self._causes[failure.trial.base.services]
             if not any(e.path == cause.path and e.explains(each, families) for e in known):
                 known.append(cause)

@@ -13,7 +13,7 @@ from typing import Any
 
 from planc import model as m
 from planc.errors import UsageError, suggestion
-from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, KINDS_BY_NAME
+from planc_vocabulary.hunt_faults import DELAY_KINDS, DISK_ERRORS, GENERATED_KINDS, KINDS_BY_NAME
 
 RELATED_KINDS = (
     ("crash", "restart", "stop"),
@@ -24,6 +24,8 @@ RELATED_KINDS = (
 """A service that must tolerate one fault of a group must tolerate the others."""
 DOWN_KINDS = ("crash", "restart", "lose_unsynced", "stop")
 """Faults in which a node loses its memory."""
+MIN_RECOVERY_SECONDS = 30.0
+"""The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
 _MIN_TIME_SCALE, _MAX_TIME_SCALE = 0.1, 10.0
 """The range in seconds in which a plan's duration may be a timeout that faults must exceed."""
 
@@ -66,6 +68,10 @@ class FaultModel:
     origin: str = "a guess from the plans; declare them with `tolerates`"
     unclaimed: frozenset[str] = frozenset()
     """The faults to try after the tolerated ones. There are none unless those are a guess."""
+    unclaimed_at_points: frozenset[str] = frozenset()
+    """The same for the faults that only the points stage injects."""
+    recovery_seconds: float = MIN_RECOVERY_SECONDS
+    """The time in which a node must be ready again."""
 
     def with_kind(self, kind: str, *, alone: bool = False) -> FaultModel:
         """Return the model for a trial with an unclaimed fault. A power cut may hit all nodes."""
@@ -145,6 +151,9 @@ def build_fault_models(
             params=frozenset(name for each in services for name, _ in each.params),
             in_stack=in_stack,
             dependencies=tuple(dict.fromkeys(_dependencies(plan, cluster))),
+            recovery_seconds=max(
+                [MIN_RECOVERY_SECONDS, *(each.ready.within for each in services if each.ready)]
+            ),
         )
         if not cluster.counted:
             yield replace(model, origin="its size is not known at compile time")
@@ -153,7 +162,9 @@ def build_fault_models(
         elif declared:
             yield replace(model, origin="declared")
         else:
-            yield replace(model, unclaimed=_unclaimed(model, config.get("without", ())))
+            without = config.get("without", ())
+            errors = DISK_ERRORS.difference(KINDS_BY_NAME[name] for name in without)
+            yield replace(model, unclaimed=_unclaimed(model, without), unclaimed_at_points=errors)
 
 
 def _tolerated_by(

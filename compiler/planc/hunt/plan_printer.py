@@ -17,6 +17,8 @@ from planc_vocabulary import bundled_libraries
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
+_ITERATIONS = 1000
+"""A run that explores failure points decides itself when its loop ends."""
 _UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
@@ -75,13 +77,23 @@ class _PlanPrinter:
         body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]
-        body += [line for step in steps for line in self._step(step)]
+        loop_start = base.steps[base.target_index - 1] if trial.exploration else None
+        for step in steps:
+            body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
+            body += self._step(step)
+        body += ["}"] if loop_start else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
 
     def _step(self, step: Step) -> Iterator[str]:
         if not isinstance(step, Load):
             yield self._syntax.text(step)
+        elif step is self._trial.base.target_load and self._trial.script and self._trial.schedule:
+            script, text = self._trial.script, self._syntax.text
+            [line] = self._load(step, None, ())
+            during = [*map(text, script.during_load)]
+            yield from (f"{line} {{", *during, "}") if during else (line,)
+            yield from (*map(text, script.after_load), "")
         elif step is self._trial.base.target_load:
             yield from self._load(step, self._trial.load_duration, self._trial.schedule)
             yield ""

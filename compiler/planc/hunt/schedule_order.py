@@ -29,6 +29,7 @@ class ScheduleOrder:
         self._seed = seed
         self._budget = budget
         self._opening = opening(bases, generator.unsupported)
+        self.opening_length = len(self._opening)
         self._turns = _turns(bases, [each.base for each in self._opening], Random(seed))
         self._generated: Counter[str] = Counter()
         """The number of schedules of each stage."""

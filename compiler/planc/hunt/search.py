@@ -7,9 +7,10 @@ from __future__ import annotations
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from dataclasses import replace
+from enum import Enum, auto
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
@@ -17,6 +18,10 @@ from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
 from planc.hunt.parameter_variation import ParameterRange
+from planc.hunt.points.coverage import HUNT_ENDED
+from planc.hunt.points.stage import PointsStage
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.points.turns import PointsTurns
 from planc.hunt.run_watchdog import WAITING
 from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.stats import HuntStats, RunPurpose
@@ -32,12 +37,17 @@ from planc.hunt.trial_result import (
     ViolationKey,
 )
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
-from planc.hunt.unsupported_faults import unsupported_kinds
+from planc.hunt.unsupported_faults import unsupported_kinds, why_without_steps
 from planc.syntax import nodes as n
 from planc_vocabulary.result_kinds import ResultKind
 
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
+
+
+class Stage(Enum):
+    SCHEDULES = auto()
+    POINTS = auto()
 
 
 class Search:
@@ -51,6 +61,7 @@ class Search:
         ranges: Sequence[ParameterRange] = (),
         budget: Budget | None = None,
         unresolved: UnresolvedSchedules | None = None,
+        stages: Collection[Stage] = (Stage.SCHEDULES,),
     ) -> None:
         deterministic = executor.backend == "sim"
         self.budget = budget or Budget(deterministic=deterministic)
@@ -66,6 +77,16 @@ class Search:
         confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
         self._triage = Triage(confirmer, self.stats, self._unresolved)
         self._order = ScheduleOrder(bases, self.generator, seed, self.budget)
+        self.stats.only_points = Stage.SCHEDULES not in stages
+        subjects = subjects_of(bases, lacking) if Stage.POINTS in stages else []
+        points = PointsStage(subjects, self._run_at_points, seed, planted_bug, self._unresolved)
+        self.stats.points = points.coverage
+        if obstacle := why_without_steps(executor.backend):
+            points.give_up(obstacle)
+        elif self.budget.schedules and self.budget.schedules <= self._order.opening_length:
+            points.give_up(HUNT_ENDED)
+        order = None if self.stats.only_points else self._order
+        self._turns = PointsTurns(points, order, self.budget)
         self._executor = executor
         self._is_satisfied = False
         self._lock = threading.Lock()
@@ -83,16 +104,23 @@ class Search:
     ) -> HuntStats:
         """Search until the budget is spent or the executor is stopped."""
 
+        def examine() -> None:
+            for finding in self._triage.findings():
+                self._is_satisfied = first_only
+                on_finding(finding)
+            self._is_satisfied |= first_only and bool(self.stats.known_findings)
+
         def work() -> None:
-            while True:
-                if (attempt := self.run_next_trial()) is not None:
-                    self._triage.submit(*attempt)
-                for finding in self._triage.findings():
-                    self._is_satisfied = first_only
-                    on_finding(finding)
-                self._is_satisfied |= first_only and bool(self.stats.known_findings)
-                if attempt is None:
-                    return
+            has_run = True
+            while has_run:
+                has_run = self._explore_points() or self._run_schedule()
+                examine()
+                for trial, result in self._turns.release(is_ending=not has_run):
+                    if self._is_satisfied:
+                        self._unresolved.add("failed", trial, result.violations[0].text)
+                    else:
+                        self._triage.submit(trial, result)
+                        examine()
 
         with ThreadPoolExecutor(workers, "worker") as pool:
             pending = {pool.submit(work) for _ in range(workers)}
@@ -107,6 +135,28 @@ class Search:
                 self._executor.stop()
                 raise
         return self.stats
+
+    def _explore_points(self) -> bool:
+        if self._executor.stops or not self._has_time(0.0):
+            return False
+        has_run, failure = self._turns.explore()
+        if failure is not None:
+            self._triage.submit(*failure, is_schedule=False)
+        return has_run
+
+    def _run_schedule(self) -> bool:
+        attempt = None if self.stats.only_points else self.run_next_trial()
+        if attempt is not None and not self._turns.hold(attempt):
+            self._triage.submit(*attempt)
+        return attempt is not None
+
+    def _run_at_points(self, trial: Trial) -> TrialResult:
+        try:
+            result = self._run(trial, None)
+        except InvalidTrialError as error:
+            return TrialResult("error", reason=str(error))
+        self._record(trial, result, RunPurpose.POINTS if trial.exploration else RunPurpose.REPLAY)
+        return result
 
     def run_next_trial(self) -> tuple[Trial, TrialResult] | None:
         """Generate and run one trial. Return None when the search is over."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc.hunt.finding_store import Finding
+from planc.hunt.points.coverage import PointCoverage
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.trial_result import TrialResult, TrialViolation
 
@@ -21,6 +22,8 @@ class RunPurpose(Enum):
     """A run that shrinks, confirms or rechecks a failure."""
     CALIBRATION = auto()
     """A run that measures the failover time of a cluster, or shows that a fault is unsupported."""
+    POINTS = auto()
+    """A run with many trials at failure points."""
 
 
 @dataclass
@@ -54,6 +57,9 @@ class HuntStats:
     """The states that earlier hunts have covered."""
     new_state_times: deque[float] = field(default_factory=lambda: deque(maxlen=10_000))
     """The monotonic time at which each new state was first observed."""
+    points: list[PointCoverage] = field(default_factory=list)
+    only_points: bool = False
+    """Whether the points stage is the whole hunt."""
 
     @property
     def runs(self) -> int:

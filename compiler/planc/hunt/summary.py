@@ -9,8 +9,10 @@ from collections.abc import Iterator, Sequence
 
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.plurals import plural
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
+from planc_runtime.results.failure_points import TrialOutcome
 
 _WITHOUT_VERDICT = {
     "inconclusive": "inconclusive",
@@ -28,7 +30,15 @@ _CONCLUSIONS = {
 def exit_status(stats: HuntStats) -> int:
     if stats.findings or stats.known_findings:
         return FINDINGS
+    if stats.only_points:
+        if not any(each.is_traced for each in stats.points):
+            return CANNOT_RUN
+        is_complete = all(each.is_complete for each in stats.points)
+        has_trials = any(each.trials for each in stats.points)
+        return CLEAN if is_complete and has_trials else INCONCLUSIVE
     verdicts = set(stats.outcomes)
+    if any(each.count(TrialOutcome.INCONCLUSIVE) for each in stats.points):
+        return INCONCLUSIVE
     if verdicts == {"passed"} and not stats.abort_reason:
         return CLEAN
     return CANNOT_RUN if verdicts and verdicts <= {"error", "skipped"} else INCONCLUSIVE
@@ -38,10 +48,12 @@ def progress_line(stats: HuntStats) -> str:
     now, seconds = time.monotonic(), stats.simulated_seconds
     simulated = f"{seconds / 3600:.1f} h" if seconds >= 3600 else f"{seconds / 60:.1f} min"
     calibrations = stats.purposes[RunPurpose.CALIBRATION]
+    trials = sum(each.decided_trials for each in stats.points)
     new_states = sum(each > now - 60 for each in stats.new_state_times.copy())
     parts = [
-        plural(stats.purposes[RunPurpose.SCHEDULE], "schedule"),
+        "" if stats.only_points else plural(stats.purposes[RunPurpose.SCHEDULE], "schedule"),
         plural(stats.purposes[RunPurpose.REPLAY], "replay"),
+        f"{plural(trials, 'trial')} at points" if trials else "",
         plural(calibrations, "calibration") if calibrations else "",
         f"{simulated} {'simulated' if stats.is_simulated else 'in scenarios'}",
         f"{stats.runs * 60 / max(now - stats.started, 1.0):.0f} runs/min",
@@ -56,6 +68,18 @@ def summary_lines(
     stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
 ) -> Iterator[str]:
     """Yield the closing lines. `coverage` includes that of the corpus, if there is one."""
+    yield from (each.statement() for each in stats.points)
+    if not stats.only_points:
+        yield from _gaps_of_schedules(stats, coverage, bases)
+    if not any(base.has_checks for base in bases):
+        yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
+    yield progress_line(stats)
+    yield from _outcome_lines(stats)
+
+
+def _gaps_of_schedules(
+    stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
+) -> Iterator[str]:
     models = [model for base in bases for model in base.fault_models]
     kinds_by_node: dict[str, dict[str, frozenset[str]]] = {}
     for model in models:
@@ -74,9 +98,9 @@ def summary_lines(
     missed = {kind for each in models for kind in each.unclaimed} - injected - {*stats.unsupported}
     if missed and not stats.findings:
         yield f"not injected: {', '.join(sorted(missed)).replace('_', ' ')}: the hunt ended first"
-    if not any(base.has_checks for base in bases):
-        yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
-    yield progress_line(stats)
+
+
+def _outcome_lines(stats: HuntStats) -> Iterator[str]:
     for location, reason in stats.excluded.items():
         yield f"excluded: {location}: {reason}"
     if stats.abort_reason:
@@ -90,7 +114,9 @@ def summary_lines(
             yield f"{stats.outcomes[verdict]} {description}; last reason: {reason}"
     for path, check in stats.known_findings.items():
         yield f"found before: {path}: `{check}` does not hold"
-    if not stats.outcomes and exit_status(stats) != FINDINGS:
+    if stats.only_points and exit_status(stats) == INCONCLUSIVE:
+        yield "the hunt is inconclusive, because not every point was tried with every check"
+    elif not (stats.outcomes or stats.only_points) and exit_status(stats) != FINDINGS:
         yield "no schedule has run; allow more time with `--for`"
     elif conclusion := _CONCLUSIONS.get(exit_status(stats)):
         yield conclusion
@@ -114,6 +140,8 @@ def markdown_report(
         f"- found `{e.plan.path}`: `{e.violation.text}` does not hold" for e in stats.findings
     )
     lines += (f"- {' '.join(line.split())}" for line in summary_lines(stats, coverage, bases))
+    if stats.points:
+        lines += ["", "[Diagrams of the failure points](hunted/points/index.html)"]
     lines += ["", "## Checks and faults", "", *(f"    {line}" for line in overview)]
     lines += ["", "## Coverage", ""]
     lines += [
@@ -125,7 +153,3 @@ def markdown_report(
         counts = (str(coverage.injections[kind, role] or "never") for role in roles)
         lines.append(f"| {kind.replace('_', ' ')} | {' | '.join(counts)} |")
     return "\n".join([*lines, ""])
-
-
-def plural(count: int, noun: str) -> str:
-    return f"{count} {noun}{'' if count == 1 else 's'}"

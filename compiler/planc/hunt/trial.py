@@ -9,7 +9,16 @@ from dataclasses import dataclass, field
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
 from planc.syntax import nodes as n
+from planc_runtime.results.failure_points import Exploration
 from planc_vocabulary.simulator_versions import CURRENT
+
+
+@dataclass(frozen=True)
+class FaultScript:
+    """The statements that inject a triggered fault, and those that bring its effects to light."""
+
+    during_load: tuple[n.Node, ...]
+    after_load: tuple[n.Node, ...]
 
 
 @dataclass(frozen=True)
@@ -28,6 +37,16 @@ class Trial:
     """The kind of fault that was tried although the plans do not claim to tolerate it."""
     stop_at: n.Node | None = field(default=None, compare=False)
     """The only check of interest. A run on real servers ends as soon as it has failed."""
+    script: FaultScript | None = None
+    """If it is set, it is printed in place of the schedule, which holds only the triggered fault."""
+    alternatives: tuple[Trial, ...] = field(default=(), compare=False)
+    """The same trial with other triggers for the same place."""
+    exploration: Exploration | None = field(default=None, compare=False)
+    """If it is set, the last two loads and the checks are repeated once for each failure point."""
+
+    @property
+    def is_at_points(self) -> bool:
+        return self.script is not None or self.exploration is not None
 
     @property
     def operator_actions(self) -> Schedule:

@@ -40,6 +40,8 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
+from planc_runtime.results.failure_points import Exploration
+from planc_runtime.session_request import ANY_CHECK
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
@@ -109,12 +111,32 @@ class LocalTrialExecutor:
         folder = self._scratch / f"run-{threading.get_native_id()}"
         shutil.rmtree(folder, ignore_errors=True)
         request = self._prepare(plan, folder, trial.planted_bug)
-        if self.backend != "sim":
+        if trial.exploration is not None:
+            return self._explore(trial, plan, request, folder / "points.json", cancel)
+        if trial.script is not None:
+            request = replace(request, stop_at=ANY_CHECK)
+        elif self.backend != "sim":
             # On `sim` the whole run is cheap, and its other violations are wanted too.
             request = replace(request, stop_at=_line_of(trial.stop_at, plan))
+        return self._run_any_way(trial, plan, request, is_replay, cancel)
+
+    def _explore(
+        self, trial: Trial, plan: PlanFile, request: RunRequest, path: Path, cancel: Cancel
+    ) -> TrialResult:
+        assert trial.exploration is not None
+        # A run that cannot start must not appear to have repeated the trials of the one before.
+        trial.exploration.model_copy(update={"batch": [], "is_verified": False}).write(path)
+        request = replace(request, stop_at=ANY_CHECK, points=str(path.absolute()))
+        result = self._run_any_way(trial, plan, request, False, cancel)
+        return replace(result, exploration=Exploration.read(path))
+
+    def _run_any_way(
+        self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
+    ) -> TrialResult:
         direct = replace(request, direct=self._without_pytest)
         result = self._run(trial, plan, direct, is_replay, cancel)
-        if self._without_pytest and result.verdict == "error":
+        has_begun = request.points is not None and Exploration.read(Path(request.points)).batch
+        if self._without_pytest and result.verdict == "error" and not has_begun:
             # The trial may need the project's pytest settings, such as `pythonpath`.
             result = self._run(trial, plan, request, is_replay, cancel)
             self._without_pytest = result.verdict == "error"
@@ -164,7 +186,8 @@ class LocalTrialExecutor:
         return admission.run(
             partial(self._execute, trial, plan, request, is_replay, on_tick),
             lambda: self.stops > is_replay or cancel(WAITING),
-            alone=is_replay,
+            alone=is_replay or trial.script is not None,
+            may_repeat=trial.exploration is None,
         )
 
     def _execute(

@@ -20,6 +20,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc_runtime.results.events import Event, StatusEvent, read_events
+from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
@@ -33,6 +34,7 @@ from planc_vocabulary.result_kinds import ResultKind
 ViolationKey = n.Node | str
 NOT_STARTED = "not started"
 """The verdict of a run that the executor declined, because the hunt is ending."""
+UNFINISHED = ("interrupted", NOT_STARTED)
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
 _TIME_RESOLUTION = 1e-4
@@ -97,6 +99,8 @@ class TrialResult:
     """The kind of fault because of which the backend has skipped the run."""
     folder: Path | None = field(default=None, compare=False)
     """The run's logs and history. The next run of the same worker replaces them."""
+    exploration: Exploration | None = field(default=None, compare=False)
+    """What a run that explores failure points has added to those of its trial."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""

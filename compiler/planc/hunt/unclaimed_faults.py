@@ -14,7 +14,13 @@ from planc.hunt.trial_result import TrialResult
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 
-DESCRIPTIONS = {"crash": "a crash", "skew": "clock skew", "lose_unsynced": "a power cut"}
+DESCRIPTIONS = {
+    "crash": "a crash",
+    "skew": "clock skew",
+    "lose_unsynced": "a power cut",
+    "fill_disk": "a full disk",
+    "fail_fsync": "a failed sync",
+}
 _MILDER = {"lose_unsynced": ("crash", "restart"), "crash": ("restart",)}
 
 

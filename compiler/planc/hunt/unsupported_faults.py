@@ -5,6 +5,7 @@ from __future__ import annotations
 from planc.vocabulary.backends import BACKENDS
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.hunt_faults import GENERATED_KINDS
+from planc_vocabulary.io_steps import AT_STEP
 
 
 def unsupported_kinds(name: str) -> dict[str, str]:
@@ -16,3 +17,9 @@ def unsupported_kinds(name: str) -> dict[str, str]:
         for kind in sorted(GENERATED_KINDS)
         if (needed := FAULTS[kind].capability) not in backend.capabilities
     }
+
+
+def why_without_steps(name: str) -> str:
+    """Return the reason why a backend has no failure points, or "" if it may have some."""
+    is_lacking = name in BACKENDS and AT_STEP not in BACKENDS[name].capabilities
+    return f"the backend `{name}` cannot see the steps of nodes" if is_lacking else ""

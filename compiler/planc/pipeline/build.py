@@ -106,7 +106,10 @@ class Build:
         return quote_lines(module, self.source(path).text)
 
     def place(self, module: str, library: str) -> str:
-        """Return the path of a library's module relative to another module."""
+        """Return the path of a library's module relative to another module, or "" for a plan."""
+        header = self.project.load(library).tree.header
+        if header is not None and header.kind == "plan":
+            return ""
         found = output_path(self.config, library, library=True)
         return posixpath.relpath(found, posixpath.dirname(module))
 

@@ -39,7 +39,10 @@ class Options:
     run_id: str = ""
     """The identity of the session, whose scenarios share their builds and pulls."""
     stop_at: int | None = None
-    """A line of the plan. The scenario ends as soon as the check on that line has failed."""
+    """A line of the plan. The scenario ends as soon as the check on that line has failed.
+    See also `ANY_CHECK`."""
+    points: Path | None = None
+    """The file of an `Exploration` of failure points, which the run continues."""
 
     @property
     def plants(self) -> list[str]:

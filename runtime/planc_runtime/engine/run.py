@@ -36,9 +36,11 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import names_in
+from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
+from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.simulator_versions import CURRENT
 
 if TYPE_CHECKING:
@@ -64,7 +66,7 @@ def run_scenario(
     try:
         check_backend_allowed(declaration, options.backend)
         backend = find_backend(options.backend)
-        fault_kinds = frozenset(fault_kinds_in(declaration.body))
+        fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
@@ -95,6 +97,13 @@ def run_scenario(
             with writing(folder):
                 coverage.store()
     return (ScenarioSummary.read(folder) if redactor else summary), folder
+
+
+def _kinds_at_points(options: Options) -> set[str]:
+    """Return what the nodes must be instrumented for, although the plan does not mention it."""
+    if options.points is None:
+        return set()
+    return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
 
 
 def _coverage_of(

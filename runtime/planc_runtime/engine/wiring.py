@@ -6,6 +6,7 @@ Each component receives the components that it uses, and none receives a contain
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
 from random import SystemRandom
 
@@ -115,6 +116,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     status_probe = StatusProbe(context, user_code, commands)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
+    exits.on_violation = partial(recorder.check_failed, config.declaration.location)
     supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)
@@ -320,7 +322,15 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, measure_checks)
-    interpreter = Interpreter(
+    interpreter_of: Callable[..., Interpreter] = Interpreter
+    if config.options.points is not None:
+        # Imported late, because only a hunt needs it.
+        from planc_runtime.engine.points.point_probe import PointProbe
+        from planc_runtime.engine.points.trial_loop import TrialLoop
+
+        probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
+        interpreter_of = partial(TrialLoop, probe, evaluator)
+    interpreter = interpreter_of(
         config,
         context,
         recorder,

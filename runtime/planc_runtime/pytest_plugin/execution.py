@@ -74,6 +74,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
         stop_at=request.stop_at,
+        points=Path(request.points) if request.points else None,
         debug=bool(item.config.getoption("usepdb", False)),
     )
     names = [name for columns, _ in declaration.parameters for name in columns]

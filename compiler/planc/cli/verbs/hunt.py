@@ -25,7 +25,8 @@ def main(arguments: Sequence[str]) -> int:
     from planc.cli.output.hunt_progress import HuntProgress
     from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.hunt.corpus import Corpus
-    from planc.hunt.summary import exit_status, plural, summary_lines
+    from planc.hunt.plurals import plural
+    from planc.hunt.summary import exit_status, summary_lines
     from planc.project.host_capabilities import require_backend
     from planc.project.project import Project
     from planc.runner.stack_backend import default_backends
@@ -34,6 +35,10 @@ def main(arguments: Sequence[str]) -> int:
     backend = options.on or project.config.backend
     require_backend(backend)
     require_opt_in([backend], options.allow_hosts)
+    if options.points and (other := "--runs" if options.runs else "--random" * options.random):
+        raise UsageError(
+            f"`--points` runs no schedules, so `{other}` has no effect", "leave it out"
+        )
     if options.allow_hosts and options.dask:
         raise UsageError("`--allow-host` needs the whole hunt on this host", "leave out `--dask`")
     target = kubernetes_options.read_target(options, [backend])
@@ -60,6 +65,7 @@ def main(arguments: Sequence[str]) -> int:
         findings_folder=options.save,
         first_only=options.first,
         plain_random=options.random,
+        only_points=options.points,
         started=started,
     )
     hunt = Hunt(project, request, corpus)
@@ -79,6 +85,8 @@ def main(arguments: Sequence[str]) -> int:
     print(*summary_lines(result.stats, result.coverage, hunt.bases), sep="\n")
     if result.unresolved is not None:
         print(f"schedules that did not pass: {os.path.relpath(result.unresolved)}")
+    if result.points is not None:
+        print(f"failure points: {os.path.relpath(result.points)}")
     print(f"report: {os.path.relpath(result.report)}")
     return exit_status(result.stats)
 
@@ -100,8 +108,10 @@ def _parser() -> Parser:
     parser.option("--for", dest="seconds", type=_seconds, metavar="TIME",
                   help="total time, as in 90s or 8h (default: 10m without --runs)")  # fmt: skip
     parser.option("--runs", type=whole_number(1, limits.CAP), metavar="N",
-                  help="maximum number of schedules; replays do not count")  # fmt: skip
+                  help="maximum number of schedules; replays and points do not count")  # fmt: skip
     parser.option("-x", "--first", action="store_true", help="stop at the first finding")
+    parser.option("--points", action="store_true",
+                  help="only try the failure points of each operation and recovery")  # fmt: skip
     parser.option("--random", action="store_true",
                   help="use plain random schedules instead of the strategies")  # fmt: skip
     parser.option("--seed", type=whole_number(0), metavar="N",

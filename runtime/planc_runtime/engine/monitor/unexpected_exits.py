@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import signal
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -63,6 +64,8 @@ class UnexpectedExits:
         self._explained: dict[Path, int] = {}
         """The size of each log at its node's last exit."""
         self.all: list[NodeExit] = []
+        self.on_violation: Callable[[], None] = lambda: None
+        """Called for each exit that nothing in the plan explains."""
 
     def check(self, node: ClusterNode) -> None:
         if node.running:
@@ -77,6 +80,8 @@ class UnexpectedExits:
         if policy.limit is not None and node.node.exit_status and not node.restarting:
             exit_text += f", and had used up its {policy.limit} restarts"
         cause = self._cause(node)
+        if not cause:
+            self.on_violation()
         node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
         description = f"{exit_text} (seen at {self._world.now():.3f} s)"
         if node.node.exit_status == 0 and not cause and not node.service.ports:

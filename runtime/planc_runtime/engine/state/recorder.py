@@ -16,6 +16,7 @@ from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.session_request import ANY_CHECK
 
 
 class Recorder:
@@ -54,7 +55,8 @@ class Recorder:
         if wanted is None or end is None or self.quiet:
             return
         line, plan = self._config.line(location), self._config.declaration.plan.source
-        if line.number == wanted and PurePosixPath(line.file).name == PurePosixPath(plan).name:
+        in_plan = PurePosixPath(line.file).name == PurePosixPath(plan).name
+        if wanted == ANY_CHECK or (line.number == wanted and in_plan):
             self.end_scenario = None
             end()
 

@@ -19,6 +19,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.result_kinds import LATE, ResultKind
 
@@ -50,7 +51,8 @@ class MissedDeadlines:
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
         """Keep watching a condition whose bound has just passed."""
         options, now = self.config.options, self.conditions.context.now()
-        if options.survey or expectation.kind is not ResultKind.MISSED_DEADLINE:
+        is_hurried = options.survey or options.stop_at == ANY_CHECK
+        if is_hurried or expectation.kind is not ResultKind.MISSED_DEADLINE:
             return
         extra = min(
             max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),

@@ -1,0 +1,62 @@
+"""The page and the JUnit file that report on a hunt's failure points."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from junit_xml import TestCase, TestSuite
+
+from planc.atomic_write import write_atomically
+from planc.hunt.points.coverage import PointCoverage, describe_trial
+from planc.hunt.points.sequence_diagram import STYLE, html_text, sequence_diagram
+from planc_runtime.results.failure_points import TrialOutcome
+from planc_runtime.results.junit_xml_serializer import FILE_NAME, junit_document, suite_element
+
+PAGE = "index.html"
+_HEAD = f"""<!doctype html>
+<html lang="en"><meta charset="utf-8"><title>Failure points</title>
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<style>:root {{ color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }}
+body {{ margin: 2rem; }} figure {{ margin: 0; overflow-x: auto; }}{STYLE}</style>
+<h1>Failure points</h1>"""
+
+
+def write_reports(folder: Path, subjects: Sequence[PointCoverage], *, is_required: bool) -> None:
+    """With `is_required`, a subject whose trials are incomplete fails in JUnit."""
+    folder.mkdir(parents=True, exist_ok=True)
+    lines = [_HEAD, *(line for each in subjects for line in _section(each)), "</html>\n"]
+    write_atomically(folder / PAGE, "\n".join(lines))
+    suite = TestSuite("failure points", [_case(each, is_required) for each in subjects])
+    write_atomically(folder / FILE_NAME, junit_document([suite_element(suite)]))
+
+
+def _section(coverage: PointCoverage) -> Iterator[str]:
+    yield f"<h2>{html_text(coverage.name)}</h2><p>{html_text(coverage.statement())}</p>"
+    if coverage.points:
+        yield f"<figure>{sequence_diagram(coverage)}</figure>"
+    background = coverage.exploration.background if coverage.exploration else []
+    for heading, items in (
+        ("Trials that did not pass", [*_troubles(coverage)]),
+        ("Steps of the idle cluster, which were not tried", [*map(str, background)]),
+    ):
+        if items:
+            yield f"<h3>{heading}</h3><ul>{''.join(f'<li>{html_text(e)}</li>' for e in items)}</ul>"
+
+
+def _troubles(coverage: PointCoverage) -> Iterator[str]:
+    for trial in (each for each in coverage.trials if each.outcome is not TrialOutcome.PASSED):
+        parts = (describe_trial(trial, coverage.points[trial.point]), trial.outcome, trial.reason)
+        yield ": ".join(filter(None, parts))
+
+
+def _case(coverage: PointCoverage, is_required: bool) -> TestCase:
+    statement, details = coverage.statement(), "\n".join(_troubles(coverage))
+    case = TestCase(coverage.name, classname="failure points", stdout=statement)
+    if coverage.count(TrialOutcome.FAILED):
+        case.add_failure_info(statement, details, "failed")
+    elif coverage.count(TrialOutcome.INCONCLUSIVE) or (is_required and not coverage.is_complete):
+        case.add_failure_info(statement, details, "inconclusive")
+    elif not coverage.is_complete:
+        case.add_skipped_info(statement, details)
+    return case

@@ -1,0 +1,264 @@
+"""The scenarios of the points stage: the loop of trials, and one trial as a plan of its own.
+
+Both use the declarations of the user's plan, and add workloads that send one kind of operation. The
+statements of a single trial must do what `planc_runtime.engine.points.point_probe` does in the loop.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
+from planc.hunt.fault_schedule import ScheduledFault, round_up_to_seconds
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.points.subjects import READS, Subject
+from planc.hunt.sent_operations import SentOperation
+from planc.hunt.statement_filter import is_history_check
+from planc.hunt.syntax_node_helpers import name, names_in, words_in
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.hunt.trial import FaultScript, Trial
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc.syntax.traversal import walk
+from planc.vocabulary.faults import FAULTS
+from planc_runtime.results.failure_points import (
+    DOWNTIME,
+    Assignment,
+    Exploration,
+    Point,
+    PointTrial,
+)
+from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_vocabulary.io_steps import Moment
+
+_SOME = 3
+"""The operations before the one with the fault, and the reads after it."""
+_FOR = f"for {DOWNTIME * 1000:.0f}ms"
+_NOT_PLAIN = re.compile(r'["\\{}\x00-\x1f\x7f]+')
+"""A wildcard stands for these characters of a label, which a string would have to escape."""
+
+
+@dataclass(frozen=True)
+class Case:
+    """A trial of the loop, with what a plan of its own needs to repeat it."""
+
+    point: Point
+    trial: PointTrial
+    restarts_again: bool = False
+    """Whether more operations and a crash follow. They show damage that only a later restart
+    reveals, such as records behind a torn one."""
+
+
+class Scripts:
+    def __init__(
+        self, subject: Subject, planted_bug: str | None, omitted: Collection[n.Node] = ()
+    ) -> None:
+        """`omitted` are the checks that do not hold for such a small load."""
+        self._subject = subject
+        self._planted_bug = planted_bug
+        self._omitted = omitted
+        self._sources = dict(subject.base.sources)
+        self._workloads: dict[str, n.Node] = {}
+        self._warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
+        self._operation = self._workload("one", subject.operation, 1)
+
+    def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
+        """Return the run that traces the subject if it is not known yet, and continues its trials."""
+        subject, base = self._subject, self._base(())
+        # The hunt limits the run itself.
+        settings = (*base.settings, *self._parse("timeout 24h"))
+        assignment = Assignment(
+            loop_line=0,
+            workload=self._operation.workloads[0].id,
+            warm_up=self._warm_up.workloads[0].id,
+            recovering=subject.recovering,
+            faults={node: list(kinds) for node, kinds in subject.faults},
+            seconds=seconds,
+        )
+        exploration = known or Exploration(assignment=assignment)
+        trial = replace(
+            self._trial(replace(base, settings=settings), seed), exploration=exploration
+        )
+        tree, _ = parse(from_text(print_plan(trial), base.plan))
+        loops = (each.span.line for each in tree.declarations[-1:] for each in _loops(each))
+        exploration.assignment = assignment.model_copy(update={"loop_line": max(loops)})
+        return trial
+
+    def single(self, case: Case, known: Exploration, seed: int) -> Trial:
+        """Return a trial as a plan. Its alternatives name the same place in less specific ways."""
+        first, *others = (self._single(e, known, seed) for e in _namings(case, known.points))
+        return replace(first, alternatives=tuple(others))
+
+    def _single(self, case: Case, known: Exploration, seed: int) -> Trial:
+        kind, node = case.trial.kind, case.trial.target
+        [fault] = self._parse(_fault_text(case))
+        during, after = (
+            ((), [*self._recovery(fault)]) if self._subject.recovering else ((fault,), [])
+        )
+        bound = f"within {self._subject.model_of(node).recovery_seconds:g}s"
+        if case.restarts_again or kind in DISK_ERRORS:
+            wait = "" if kind in DISK_ERRORS else f"wait until ready({node}) {bound}\n"
+            after += self._parse(
+                f"{wait}run {self._warm_up.workloads[0].id}\n"
+                f"when {node}.running {{\ncrash {node} {_FOR}\n}} else {{\nstart {node}\n}}"
+            )
+        if (after or kind != "cut") and not self._plan_waits_for(node):
+            after += self._parse(f"eventually {bound} ready({node})")
+        # The operations before must have made their last steps, or one of those would trigger it.
+        settle = 100 + round(3 * known.aftermath * 10) * 100
+        settle = round_up_to_seconds(settle) if settle > 1000 else settle
+        base = self._base(self._parse(f"wait {settle}ms"))
+        is_claimed = kind in self._subject.model_of(node).tolerated.kinds
+        return replace(
+            self._trial(base, seed),
+            schedule=(ScheduledFault(0, 0, (fault,)),),
+            script=FaultScript(during, tuple(after)),
+            extra_kind="" if is_claimed else kind,
+        )
+
+    def _recovery(self, fault: n.Node) -> tuple[n.Node, ...]:
+        node, text = self._subject.recovering, SyntaxPrinter(self._sources).text(fault)
+        return self._parse(f"crash {node}\ntogether {{\n{text}\nstart {node}\n}}")
+
+    def _trial(self, base: BaseScenario, seed: int) -> Trial:
+        original = self._subject.base
+        checks = (*original.invariants, *original.target_load.invariants)
+        invariants = tuple(each for each in checks if self._applies(each))
+        base = replace(base, sources=dict(self._sources))
+        return Trial(base, (), None, seed, invariants, self._planted_bug)
+
+    # --- the scenario around the fault ------------------------------------------------------------
+
+    def _base(self, pause: Sequence[n.Node]) -> BaseScenario:
+        base = self._subject.base
+        checks = [*self._checks()]
+        waits = [each for each in checks if _is_readiness(each)]
+        rest = [each for each in checks if not _is_readiness(each)]
+        follow_up = [*self._follow_up()] if any(map(is_history_check, walk(tuple(rest)))) else []
+        before = (*base.steps[: base.target_index], self._warm_up, *pause)
+        paths = dict.fromkeys(path for each in base.operations for path in each.libraries)
+        own = [use.path for use in base.uses if not use.alias]
+        needed = frozenset(names_in(tuple(self._workloads.values())))
+        uses = [
+            LibraryUse(base.plan, None, frozenset(), is_required=True),
+            *base.uses,
+            *(LibraryUse(path, None, needed) for path in paths if path not in own),
+        ]
+        return replace(
+            base,
+            uses=tuple(uses),
+            declarations=tuple(self._workloads.values()),
+            steps=(*before, self._operation, *waits, *follow_up, *rest),
+            target_index=len(before),
+            own_schedule=(),
+            upgrades=None,
+            variants=(),
+            planned_workloads=(),
+        )
+
+    def _checks(self) -> Iterator[n.Node]:
+        base = self._subject.base
+        for step in base.steps[base.target_index + 1 :]:
+            if not isinstance(step, Load) and self._applies(step := self._for_any_workload(step)):
+                yield step
+
+    def _applies(self, step: n.Node) -> bool:
+        """A measure depends on the load, and an action such as an upgrade cannot be repeated."""
+        return not any(isinstance(e, n.Measure | n.Fault) or e in self._omitted for e in walk(step))
+
+    def _for_any_workload(self, step: n.Node) -> n.Node:
+        """Remove `of WORKLOAD` from a selection of operations, because others send them here."""
+        selections = [e for e in walk(step) if isinstance(e, n.OperationSelection) and e.workload]
+        if not selections:
+            return step
+        printer = SyntaxPrinter(self._sources)
+        text = printer.text(step)
+        for each in selections:
+            text = text.replace(written := printer.text(each), written.rpartition(" of ")[0])
+        return self._parse(text)[0]
+
+    def _follow_up(self) -> Iterator[Step]:
+        """Yield the loads from which a check of the history can tell what the fault has done."""
+        subject = self._subject
+        for each in subject.base.operations:
+            if each.verb in READS and each.verb != "watch":
+                yield self._workload("some", each, _SOME)
+        # Another write would replace the value that may have been lost.
+        if subject.warm_up.verb not in ("write", *READS):
+            yield replace(self._warm_up)
+
+    def _plan_waits_for(self, node: str) -> bool:
+        names = {node, self._subject.model_of(node).cluster}
+        return any(_is_readiness(each) and names & words_in(each) for each in self._checks())
+
+    def _workload(
+        self, prefix: str, operation: SentOperation, count: int, *, is_large: bool = False
+    ) -> Load:
+        base = self._subject.base
+        is_shared = sum(each.name == operation.name for each in base.operations) > 1
+        label = f"{operation.name}_of_{operation.workload}" if is_shared else operation.name
+        identifier = re.sub(r"\W", "_", f"{prefix}_{label}")
+        while identifier in base.declared_names:
+            identifier += "_"
+        lines = operation.large_settings if is_large else operation.settings
+        body = "\n".join([*lines, f"mix {operation.name} 100%", f"operations {count}"])
+        text = f"workload {identifier} on {operation.cluster} {{\n{body}\n}}"
+        self._workloads.setdefault(identifier, self._file(text).declarations[0])
+        return Load((name(identifier),), None, None, ())
+
+    def _parse(self, statements: str) -> tuple[n.Node, ...]:
+        indented = "".join(f"  {line}\n" for line in statements.splitlines())
+        [scenario] = self._file(f'scenario "s" {{\n{indented}}}').declarations
+        assert isinstance(scenario, n.Scenario)
+        return scenario.body
+
+    def _file(self, declarations: str) -> n.File:
+        path, text = f"<generated {len(self._sources)}>", f'plan "p"\n{declarations}\n'
+        self._sources[path] = text
+        tree, problems = parse(from_text(text, path))
+        assert not problems, (text, problems)
+        return tree
+
+
+def _loops(scenario: n.Node) -> list[n.RepeatTimes]:
+    return [each for each in getattr(scenario, "body", ()) if isinstance(each, n.RepeatTimes)]
+
+
+def _is_readiness(step: n.Node) -> bool:
+    match step:
+        case n.Eventually(condition=n.Call(function=n.Name(id="ready"))):
+            return True
+    return False
+
+
+def _fault_text(case: Case) -> str:
+    point, trial = case.point, case.trial
+    words = [
+        FAULTS[trial.kind].render(lambda _: trial.target),
+        f"{trial.moment} {'it' if point.node == trial.target else point.node} {point.verb}",
+        f'"{_NOT_PLAIN.sub("*", point.label)}"',
+        f"to {point.peer}" if point.peer else "",
+        f"occurrence {point.occurrence}" if point.occurrence > 1 else "",
+        _FOR if FAULTS[trial.kind].lasts else "",
+    ]
+    return " ".join(filter(None, words))
+
+
+def _namings(case: Case, points: Sequence[Point]) -> Iterator[Case]:
+    """Yield the case, and then other triggers for its place. A fix often renames or removes a step,
+    and a regression test must still reach its fault.
+    """
+    yield case
+    point, trial = case.point, case.trial
+    yield replace(case, point=_any_label(point))
+    earlier = [each for each in points[: trial.point] if each.node == point.node]
+    if earlier and trial.kind in ("crash", "lose_unsynced") and trial.moment is Moment.BEFORE:
+        after = trial.model_copy(update={"moment": Moment.AFTER})
+        yield replace(case, point=_any_label(earlier[-1]), trial=after)
+
+
+def _any_label(point: Point) -> Point:
+    return point.model_copy(update={"label": "*", "occurrence": point.verb_occurrence})

@@ -1,0 +1,201 @@
+"""Driver of the points stage, which gives each subject clusters until all its trials have run.
+
+A trial's cluster has survived the trials before it, so a failure there may not be that trial's own.
+It counts only after the trial has failed again as a plan of its own, on a new cluster.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from random import Random
+
+from planc.hunt.points.coverage import HUNT_ENDED, PointCoverage, describe_trial
+from planc.hunt.points.scripts import Case, Scripts
+from planc.hunt.points.subjects import Subject
+from planc.hunt.trial import Trial
+from planc.hunt.trial_generator import SEED_RANGE
+from planc.hunt.trial_result import UNFINISHED, TrialResult
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.syntax import nodes as n
+from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
+from planc_vocabulary.hunt_faults import DISK_ERRORS
+
+_MAX_FAILURES = 3
+"""The failures of one kind of fault on one node after which the rest of its trials are skipped."""
+_LONGEST_RUN = 120.0
+"""The seconds after which a run starts no more trials, so that it does not appear to hang."""
+_SHORTEST_RUN = 20.0
+"""A cluster takes too long to start for a smaller share of the time to be worth it."""
+
+Failure = tuple[Trial, TrialResult]
+
+
+@dataclass(eq=False)
+class Job:
+    subject: Subject
+    coverage: PointCoverage
+    random: Random
+    omitted: list[n.Node] = field(default_factory=list)
+    has_needed_patience: bool = False
+
+
+class PointsStage:
+    """A queue of subjects. Several workers may explore different ones at once."""
+
+    def __init__(
+        self,
+        subjects: Sequence[Subject],
+        run: Callable[[Trial], TrialResult],
+        seed: int,
+        planted_bug: str | None,
+        unresolved: UnresolvedSchedules,
+    ) -> None:
+        self._run = run
+        self._planted_bug = planted_bug
+        self._unresolved = unresolved
+        self._waiting = [
+            Job(each, PointCoverage(each.name), Random(f"{seed}/{each.name}")) for each in subjects
+        ]
+        self._active: list[Job] = []
+        self._lock = threading.Lock()
+        self.coverage = [each.coverage for each in self._waiting]
+
+    def give_up(self, obstacle: str) -> None:
+        while self._waiting:
+            self._waiting.pop().coverage.obstacle = obstacle
+
+    @property
+    def is_active(self) -> bool:
+        return bool(self._active)
+
+    def has_jobs(self, wanted: Callable[[Subject], bool]) -> bool:
+        with self._lock:
+            return any(wanted(each.subject) for each in (*self._waiting, *self._active))
+
+    def take(self, is_due: Callable[[Subject], bool]) -> Job | None:
+        with self._lock:
+            job = next((each for each in self._waiting if is_due(each.subject)), None)
+            if job is not None:
+                self._waiting.remove(job)
+                self._active.append(job)
+            return job
+
+    def explore(self, job: Job, seconds: float) -> Failure | None:
+        """Give a subject one cluster. `seconds` remain for the whole stage."""
+        share = max(seconds / (len(self._waiting) + 1), min(seconds, _SHORTEST_RUN))
+        needs_cluster, failure = False, None
+        try:
+            needs_cluster, failure = self._explore(job, min(share, _LONGEST_RUN))
+        finally:
+            with self._lock:
+                self._active.remove(job)
+                self._waiting += [job] if needs_cluster else []
+        return failure
+
+    def _explore(self, job: Job, seconds: float) -> tuple[bool, Failure | None]:
+        coverage, scripts = job.coverage, Scripts(job.subject, self._planted_bug, job.omitted)
+        result = self._run(scripts.loop(coverage.exploration, seconds, _seed(job)))
+        known = coverage.exploration = result.exploration or coverage.exploration
+        if result.verdict in UNFINISHED or result.is_aborted:
+            return False, None
+        if known is None or result.exploration is None:
+            coverage.obstacle = _first_line(result.reason)
+            return False, None
+        if known.is_verified and not result.violations:
+            return bool(known.untried), None
+        if not known.batch:
+            return self._omit_failed_check(job, result), None
+        failure = self._confirm(job, scripts, known, result)
+        return bool(known.untried), failure
+
+    def _omit_failed_check(self, job: Job, result: TrialResult) -> bool:
+        """Continue without a check that needs the plan's own load. Return whether there is one."""
+        failed = next(iter(result.violations), None)
+        if (
+            failed
+            and failed.check
+            and failed.check not in job.omitted
+            and not job.subject.recovering
+        ):
+            job.omitted.append(failed.check)
+            job.coverage.omitted_checks.append(failed.text)
+            return True
+        cause = "after a plain crash, " if job.subject.recovering else "without a fault, "
+        job.coverage.obstacle = (cause if failed else "") + _describe(result)
+        return False
+
+    def _confirm(
+        self, job: Job, scripts: Scripts, known: Exploration, result: TrialResult
+    ) -> Failure | None:
+        """Find the trial that has caused a failure, and record the outcomes."""
+        batch = [known.trials[index] for index in known.batch]
+        last, trials = batch[-1], list[Trial]()
+        last.outcome = TrialOutcome.INCONCLUSIVE
+        why = "but not on a new cluster"
+        for case in _suspects(batch, known):
+            trials.append(scripts.single(case, known, _seed(job)))
+            repeated = self._run(trials[-1])
+            if repeated.violations:
+                last.outcome = TrialOutcome.NOT_TRIED
+                case.trial.outcome, case.trial.reason = TrialOutcome.FAILED, _describe(repeated)
+                _skip_similar(case.trial, known)
+                return trials[-1], repeated
+            if repeated.verdict in UNFINISHED:
+                why = f"and {HUNT_ENDED}"
+                break
+        else:
+            if not last.is_patient:
+                _repeat_patiently([*batch, *(known.untried if job.has_needed_patience else ())])
+                job.has_needed_patience = True
+                return None
+        last.reason = f"{_describe(result)} once, {why}"
+        reason = f"{describe_trial(last, known.points[last.point])}: {last.reason}"
+        self._unresolved.add("unconfirmed", trials[0], reason)
+        return None
+
+
+def _suspects(batch: Sequence[PointTrial], known: Exploration) -> Iterator[Case]:
+    """Yield the cases that may explain a failure in the last trial, the most likely first."""
+    *earlier, last = (Case(known.points[each.point], each) for each in batch)
+    yield last
+    # A plan cannot tell a marked step from the poll before it. Otherwise only the seed differs.
+    later = {"occurrence": last.point.occurrence + last.point.is_marked}
+    yield replace(last, point=last.point.model_copy(update=later))
+    for case in (*earlier[-1:], last):
+        if case is not last or case.trial.kind not in (*DISK_ERRORS, "cut"):
+            yield replace(case, restarts_again=case.trial.kind != "cut")
+
+
+def _repeat_patiently(trials: Sequence[PointTrial]) -> None:
+    """A trial that ended early may have caused a later violation, such as a second delivery."""
+    for each in trials:
+        each.outcome, each.attempts, each.is_patient = TrialOutcome.NOT_TRIED, 0, True
+
+
+def _skip_similar(failed: PointTrial, known: Exploration) -> None:
+    """Each failure costs two clusters, so skip the trials that could add little to this one."""
+    alike = [e for e in known.trials if (e.kind, e.target) == (failed.kind, failed.target)]
+    is_enough = sum(each.outcome is TrialOutcome.FAILED for each in alike) >= _MAX_FAILURES
+    for each in known.untried:
+        is_same_place = (each.point, each.moment) == (failed.point, failed.moment)
+        if is_same_place and (failed.kind, each.kind) == ("crash", "lose_unsynced"):
+            each.outcome, each.reason = TrialOutcome.SKIPPED, "a crash fails there already"
+        elif is_enough and any(each is other for other in alike):
+            each.outcome = TrialOutcome.SKIPPED
+            each.reason = f"the same fault has failed at {_MAX_FAILURES} other points"
+
+
+def _seed(job: Job) -> int:
+    return job.random.randrange(SEED_RANGE)
+
+
+def _describe(result: TrialResult) -> str:
+    if result.violations:
+        return f"`{result.violations[0].text}` did not hold"
+    return _first_line(result.reason)
+
+
+def _first_line(text: str) -> str:
+    return text.partition("\n")[0]

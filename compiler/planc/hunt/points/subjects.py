@@ -1,0 +1,69 @@
+"""The operations and recoveries whose failure points a hunt explores."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.fault_model import FaultModel
+from planc.hunt.opening import distinct_loads
+from planc.hunt.sent_operations import SentOperation
+from planc_vocabulary.hunt_faults import POINT_KINDS
+
+READS = frozenset({"read", "read_all", "contains", "watch"})
+_NEED_DATA = frozenset({"cas", "delete", "remove", "dequeue", "pop", "release", "renew"})
+
+
+@dataclass(frozen=True)
+class Subject:
+    name: str
+    base: BaseScenario
+    operation: SentOperation
+    warm_up: SentOperation
+    """It is sent first. It opens connections and files, and leaves something to lose."""
+    faults: tuple[tuple[str, tuple[str, ...]], ...]
+    """The kinds of faults for each node."""
+    recovering: str = ""
+    """The node whose recovery after the operation is explored, instead of the operation."""
+
+    def model_of(self, node: str) -> FaultModel:
+        return next(each for each in self.base.fault_models if node in each.nodes)
+
+    @property
+    def is_replicated(self) -> bool:
+        return any(each.has_leader and len(each.nodes) > 1 for each in self.base.fault_models)
+
+
+def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[Subject]:
+    """Return the operations of all base scenarios, followed by the recoveries."""
+    loads = distinct_loads([each for each in bases if each.operations])
+    subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
+    return sorted(subjects, key=lambda each: bool(each.recovering))
+
+
+def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> Iterator[Subject]:
+    faults = tuple(
+        (node, _kinds(model, unsupported)) for model in base.fault_models for node in model.nodes
+    )
+    place = f" ({base.location})" if named else ""
+    writes = [each for each in base.operations if each.verb not in READS]
+    stores = [each for each in writes if each.verb not in _NEED_DATA]
+    for each in writes:
+        is_ambiguous = sum(other.name == each.name for other in writes) > 1
+        name = f"{each.name} of {each.workload}" if is_ambiguous else each.name
+        alike = [other for other in stores if other.workload == each.workload]
+        warm_up = each if each in stores else [*alike, *stores, each][0]
+        yield Subject(name + place, base, each, warm_up, faults)
+    first = [*stores, *base.operations][0]
+    for node in (model.nodes[0] for model in base.fault_models if model.nodes):
+        if "crash" in dict(faults)[node]:
+            yield Subject(f"recovery of {node}{place}", base, first, first, faults, node)
+
+
+def _kinds(model: FaultModel, unsupported: Collection[str]) -> tuple[str, ...]:
+    kinds = model.tolerated.kinds | model.unclaimed | model.unclaimed_at_points
+    if not model.max_down or "crash" not in kinds:
+        # A trial with a disk error ends with a crash.
+        kinds &= {"cut", "lose_unsynced"} if model.max_down else {"cut"}
+    return tuple(sorted((kinds & POINT_KINDS).difference(unsupported)))

@@ -1,0 +1,80 @@
+"""The place of the points stage among a hunt's schedules, and its share of the time."""
+
+from __future__ import annotations
+
+import threading
+import time
+
+from planc.hunt.points.stage import Failure, PointsStage
+from planc.hunt.points.subjects import Subject
+from planc.hunt.schedule_order import ScheduleOrder
+from planc.hunt.time_budget import Budget
+
+_OPENING_SHARE = 0.12
+"""After this share of `--for`, the rest of the opening waits for the points."""
+_SHARE, _SHARE_ALONE = 0.5, 0.85
+"""The share of the remaining time in which trials start. The rest is for checks and findings."""
+
+
+class PointsTurns:
+    """The stage follows the opening. For a cluster with a leader it follows the strategies, which
+    find more in their time there.
+    """
+
+    def __init__(self, stage: PointsStage, order: ScheduleOrder | None, budget: Budget) -> None:
+        """Without an `order` of schedules, the stage is the whole hunt."""
+        self._stage = stage
+        self._order = order
+        self._budget = budget
+        self._deadlines: dict[bool, float] = {}
+        self._held: list[Failure] = []
+        self._lock = threading.Lock()
+
+    def explore(self) -> tuple[bool, Failure | None]:
+        """Run trials if it is their turn. Return whether it was, and a confirmed failure."""
+        if (job := self._stage.take(self._is_due)) is None:
+            return False, None
+        share = _SHARE if self._order else _SHARE_ALONE
+        deadline = time.monotonic() + share * self._budget.remaining()
+        deadline = self._deadlines.setdefault(self._is_late(job.subject), deadline)
+        return True, self._stage.explore(job, deadline - time.monotonic())
+
+    def hold(self, failure: Failure) -> bool:
+        """Keep the failure of a schedule back while trials may find the step that causes it.
+
+        A finding with a trigger names the cause, and replays far more reliably than one with times.
+        """
+        with self._lock:
+            is_held = bool(failure[1].violations) and self._may_explain(failure)
+            self._held += [failure] if is_held else []
+        return is_held
+
+    def release(self, *, is_ending: bool) -> list[Failure]:
+        """Return the failures that no trial is going to explain."""
+        with self._lock:
+            is_over = is_ending and not self._stage.is_active
+            released = [each for each in self._held if is_over or not self._may_explain(each)]
+            self._held = [e for e in self._held if not any(e is other for other in released)]
+        return released
+
+    def _may_explain(self, failure: Failure) -> bool:
+        services = failure[0].base.services
+        return self._stage.has_jobs(
+            lambda e: e.base.services == services and not self._is_late(e) and self._has_time(e)
+        )
+
+    def _is_late(self, subject: Subject) -> bool:
+        return self._order is not None and subject.is_replicated
+
+    def _has_time(self, subject: Subject) -> bool:
+        return time.monotonic() < self._deadlines.get(self._is_late(subject), float("inf"))
+
+    def _is_due(self, subject: Subject) -> bool:
+        order, budget = self._order, self._budget
+        if order is None or not self._has_time(subject):
+            return self._has_time(subject)
+        if subject.is_replicated:
+            return budget.is_in_last_stage(order.generated)
+        elapsed = time.monotonic() - budget.started
+        is_overdue = budget.seconds is not None and elapsed > _OPENING_SHARE * budget.seconds
+        return not order.is_in_opening or (is_overdue and order.generated > 0)

@@ -1,0 +1,216 @@
+"""The probe that traces one operation or one recovery, and injects a fault at one of its steps.
+
+A trial here must do what the statements of `planc.hunt.points.scripts` do, because a failure counts
+only if those statements repeat it on a new cluster.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Collection
+from dataclasses import dataclass, replace
+
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.points.point_selection import Trace, own_steps
+from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.injector import InjectorFactory
+from planc_runtime.interfaces.io_steps import (
+    ArmedTrigger,
+    StepPattern,
+    StepTrace,
+    TracedSteps,
+    Trigger,
+    WatchesSteps,
+)
+from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.expr import NamedValue
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.results.failure_points import DOWNTIME, Point, PointTrial
+from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_vocabulary.io_steps import Verb
+
+_WINDOW = 1.2
+"""Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
+and flushers run once a second."""
+_LONGEST_TRACE = 10.0
+_QUIET, _POLL = 0.1, 0.02
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    operation: Workload
+    warm_up: Workload
+    recovering: ClusterNode | None
+
+
+@dataclass(frozen=True, slots=True)
+class PointProbe:
+    topology: Topology
+    context: EvalContext
+    oplog: OperationLog
+    faults: ActiveFaults
+    exits: UnexpectedExits
+    injectors: InjectorFactory
+    blocks: BlockRunner
+    waiter: StartWaiter
+
+    @property
+    def _world(self) -> WatchesSteps:
+        assert isinstance(self.topology.world, WatchesSteps)
+        return self.topology.world
+
+    def node(self, name: str) -> ClusterNode | None:
+        """Return the node that a plan calls by a name, which may begin with its cluster."""
+        for node in self.topology.nodes():
+            if name == node.name or f".{name}".endswith(f".{node.cluster}.{node.name}"):
+                return node
+        return None
+
+    # --- tracing ----------------------------------------------------------------------------------
+
+    async def idle_steps(self) -> list[StepPattern]:
+        """Return the steps that the cluster makes by itself, and for planc's own probes."""
+        # The operations before may still be causing steps.
+        await asyncio.sleep(_WINDOW)
+        async with self._tracing("") as trace:
+            await asyncio.sleep(_WINDOW)
+            return list(dict.fromkeys(step.pattern for step in (await trace.read()).steps))
+
+    async def trace(
+        self, subject: Subject, idle: Collection[StepPattern], earlier: Trace | None
+    ) -> tuple[Trace, TracedSteps]:
+        """Trace the subject until it is quiet, or has made the steps of an earlier trace."""
+        await self._prepare(subject)
+        expected = earlier and {identity for identity, _ in own_steps(earlier, idle)}
+        async with self._tracing(self._marker()) as recording:
+            began = self.context.now()
+            await self._begin(subject)
+            if subject.recovering:
+                await self._until_ready(subject.recovering)
+            answered = self.context.now()
+            while True:
+                traced = await recording.read()
+                trace = _of_subject(Trace(traced.steps, began, answered), subject)
+                own = dict(own_steps(trace, idle))
+                last = max([answered, *(step.time for step in own.values())])
+                quiet = _QUIET if expected is not None and expected <= own.keys() else _WINDOW
+                if self.context.now() >= min(last + quiet, answered + _LONGEST_TRACE):
+                    return trace, traced
+                await asyncio.sleep(_POLL)
+
+    @contextlib.asynccontextmanager
+    async def _tracing(self, marker: str) -> AsyncIterator[StepTrace]:
+        trace = await self._world.trace_steps(marker)
+        try:
+            yield trace
+        finally:
+            await trace.close()
+
+    def _marker(self) -> str:
+        return str(self.oplog.values.following)
+
+    # --- trials -----------------------------------------------------------------------------------
+
+    @contextlib.asynccontextmanager
+    async def reaching(
+        self, subject: Subject, point: Point, trial: PointTrial, patience: float
+    ) -> AsyncIterator[bool]:
+        """Yield whether the subject has reached a point. If so, inject the fault afterwards.
+
+        Raises StepFailed if a node does not recover.
+        """
+        await self._prepare(subject)
+        peers = frozenset({self._host(point.peer)} if point.peer else ())
+        pattern = StepPattern(self._host(point.node), point.verb, point.label, peers)
+        marker = self._marker() if point.is_marked else ""
+        armed = await self._world.arm(Trigger(trial.moment, pattern, point.occurrence, marker))
+        target = self.node(trial.target)
+        assert target is not None
+        work = asyncio.ensure_future(self._begin(subject))
+        try:
+            is_reached = await self._reaches(armed, subject, work, patience)
+            yield is_reached
+            if is_reached:
+                await self._inject(trial.kind, target)
+            await armed.release(refuse=is_reached and trial.kind == "fill_disk")
+            await asyncio.sleep(DOWNTIME)
+            await self.faults.heal_all()
+            await work
+        finally:
+            work.cancel()
+            await armed.release()
+        if is_reached and trial.kind in DISK_ERRORS:
+            # A node may respond to a disk error by no longer writing. Only a restart shows that.
+            await self.send(subject.warm_up)
+            await self._inject("crash" if target.running else "start", target)
+            await self.faults.heal_all()
+        await self._until_ready(target)
+
+    async def _reaches(
+        self, armed: ArmedTrigger, subject: Subject, work: asyncio.Future[None], patience: float
+    ) -> bool:
+        async def give_up() -> None:
+            await asyncio.wait([work])
+            if subject.recovering:
+                await self._until_ready(subject.recovering)
+            await asyncio.sleep(patience)
+
+        reached, ended = asyncio.ensure_future(armed.reached()), asyncio.ensure_future(give_up())
+        try:
+            await asyncio.wait([reached, ended], return_when=asyncio.FIRST_COMPLETED)
+            return reached.done()
+        finally:
+            reached.cancel()
+            ended.cancel()
+            await asyncio.gather(reached, ended, return_exceptions=True)
+
+    def _host(self, name: str) -> str:
+        node = self.node(name)
+        return node.machine if node else name
+
+    # --- the subject ------------------------------------------------------------------------------
+
+    async def send(self, workload: Workload) -> None:
+        async with self.blocks.block([workload], None, None):
+            pass
+
+    def check_exits(self) -> None:
+        for node in self.topology.nodes():
+            self.exits.check(node)
+
+    async def _prepare(self, subject: Subject) -> None:
+        if subject.recovering:
+            await self._inject("crash", subject.recovering)
+
+    async def _begin(self, subject: Subject) -> None:
+        await (self.faults.heal_all() if subject.recovering else self.send(subject.operation))
+
+    async def _inject(self, kind: str, node: ClusterNode) -> None:
+        target = NamedValue(NodeSet((node,), single=True), node.name)
+        await self.injectors().perform(Fault(kind, (target,)))
+
+    async def _until_ready(self, node: ClusterNode) -> None:
+        try:
+            if node.running or node.restarting or not node.service.mortal:
+                await self.waiter.wait_ready(node)
+            await self.waiter.wait_settled(self.topology.nodes())
+        except CannotRun as error:
+            self.check_exits()
+            raise StepFailed(error.message) from None
+
+
+def _of_subject(trace: Trace, subject: Subject) -> Trace:
+    """Keep only a recovering node's own steps, without its answers to probes and other nodes."""
+    if (node := subject.recovering) is None:
+        return trace
+    steps = [e for e in trace.steps if e.node == node.machine and e.verb is not Verb.ANSWERS]
+    return replace(trace, steps=steps)

@@ -1,0 +1,214 @@
+"""The interpreter for a run that explores failure points.
+
+The hunt gives it a scenario whose loop sends some operations, then one operation, and then has the
+plan's checks. The first iterations trace that operation, each later one is a trial, and the last
+applies the whole bounds of the checks. Any violation ends the run, and the hunt judges it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Iterator
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.points.point_probe import PointProbe, Subject
+from planc_runtime.engine.points.point_selection import Trace, select_points
+from planc_runtime.engine.points.trial_planning import plan_trials
+from planc_runtime.engine.state.operation_log import FIRST_ID
+from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.statements.run_block import Block
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.errors import NotSupported
+from planc_runtime.faults.capability_checks import require
+from planc_runtime.history.verdict import Result
+from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.io_steps import StepPattern, WatchesSteps
+from planc_runtime.plan.cross_service import Agrees, Appears
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.location import caller_location
+from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
+from planc_vocabulary.io_steps import AT_STEP
+
+_TRACES = 3
+_TRIALS_PER_CLUSTER = 60
+"""The checks read the whole history, so each trial makes the next one slower."""
+_ATTEMPTS = 3
+"""A step may be missing once, because the cluster was still recovering from the trial before."""
+_MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
+_FIRST_PAUSE, _LONGEST_PAUSE = 0.02, 0.5
+
+
+class TrialLoop(Interpreter):
+    def __init__(self, probe: PointProbe, evaluator: ExpectationEvaluator, *parts: Any) -> None:
+        super().__init__(*parts)
+        self._probe = probe
+        self._evaluator = evaluator
+        assert self._config.options.points is not None
+        self._path = self._config.options.points
+        self._state = Exploration.read(self._path)
+        self._started = time.perf_counter()
+        self._warm_up: Workload | None = None
+        self._idle: list[StepPattern] = []
+        self._traces: list[Trace] = []
+        self._trial: PointTrial | None = None
+        self._is_quick = False
+        # A small number would occur in every message, and could not mark the operation's steps.
+        probe.oplog.values.following = max(probe.oplog.values.following, FIRST_ID)
+
+    # --- the loop ---------------------------------------------------------------------------------
+
+    def times(self, n: Any) -> Iterator[int]:
+        if self._config.line(caller_location()).number != self._state.assignment.loop_line:
+            return iter(range(int(number(n, self._context.scope()))))
+        world = self._probe.topology.world
+        if not isinstance(world, WatchesSteps) or AT_STEP not in world.capabilities:
+            raise NotSupported(world.name, "trace the steps of nodes")
+        return self._iterations()
+
+    def _iterations(self) -> Iterator[int]:
+        state = self._state
+        self._is_quick = True
+        while not state.is_traced:
+            yield 0
+            if (undecided := self._undecided()) is None:
+                return
+            state.undecided_checks = undecided
+            if len(self._traces) == _TRACES:
+                self._plan()
+        while (trial := self._next_trial()) is not None:
+            self._trial, self._is_quick = trial, not trial.is_patient
+            trial.attempts += 1
+            hit = len(state.batch)
+            yield 0
+            if (undecided := self._undecided()) is None:
+                return
+            self._judge(trial, undecided, is_reached=len(state.batch) > hit)
+        self._trial, self._is_quick = None, False
+        if state.batch and not state.trials[state.batch[-1]].is_patient:
+            yield 0
+        state.is_verified = self._undecided() is not None
+        state.write(self._path)
+
+    def _next_trial(self) -> PointTrial | None:
+        state = self._state
+        is_late = time.perf_counter() - self._started > state.assignment.seconds
+        if len(state.batch) >= _TRIALS_PER_CLUSTER or (is_late and state.batch):
+            return None
+        return min(state.untried, key=lambda each: each.attempts, default=None)
+
+    def _undecided(self) -> dict[str, str] | None:
+        """Return the iteration's inconclusive checks with their reasons, or None if one failed."""
+        self._probe.check_exits()
+        if self._recorder.end_scenario is None:
+            return None
+        results = self._recorder.summary.expectations
+        undecided = {e.text: e.measured for e in results if e.result is Result.INCONCLUSIVE}
+        results.clear()
+        return undecided
+
+    def _judge(self, trial: PointTrial, undecided: dict[str, str], *, is_reached: bool) -> None:
+        state = self._state
+        doubts = [f"`{k}`: {v}" for k, v in undecided.items() if k not in state.undecided_checks]
+        if is_reached:
+            trial.outcome = TrialOutcome.INCONCLUSIVE if doubts else TrialOutcome.PASSED
+            trial.reason = doubts[0] if doubts else ""
+        elif trial.attempts >= _ATTEMPTS:
+            trial.outcome = TrialOutcome.NOT_REACHED
+        state.write(self._path)
+
+    def _plan(self) -> None:
+        state, probe = self._state, self._probe
+        faults = self._supported_faults()
+        names = {node.machine: name for name in faults if (node := probe.node(name))}
+        selection = select_points(self._traces, self._idle, lambda host: names.get(host, host))
+        state.points, state.background, state.aftermath = selection
+        is_recovery = bool(state.assignment.recovering)
+        state.trials = plan_trials(state.points, faults, is_recovery=is_recovery)
+        state.is_traced = True
+        state.write(self._path)
+
+    def _supported_faults(self) -> dict[str, list[str]]:
+        faults, lacking = self._state.assignment.faults, set[str]()
+        for kind in sorted({kind for kinds in faults.values() for kind in kinds}):
+            try:
+                require(kind, self._probe.topology.world)
+            except NotSupported as error:
+                lacking.add(kind)
+                self._state.blind_spots.append(error.message)
+        return {node: [e for e in kinds if e not in lacking] for node, kinds in faults.items()}
+
+    # --- the operation ----------------------------------------------------------------------------
+
+    def run(
+        self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
+    ) -> AbstractAsyncContextManager[Block]:
+        assignment, names = self._state.assignment, [each.name for each in workloads]
+        if names == [assignment.warm_up]:
+            self._warm_up = workloads[0]
+        if names != [assignment.workload]:
+            return super().run(*workloads, seconds=seconds, rate=rate, until=until)
+        assert self._warm_up is not None
+        recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
+        return self._explore(Subject(workloads[0], self._warm_up, recovering))
+
+    @asynccontextmanager
+    async def _explore(self, subject: Subject) -> AsyncIterator[Block]:
+        yield Block(self._context)
+        state, trial = self._state, self._trial
+        if subject.recovering:
+            await self._probe.send(subject.operation)
+        if not state.is_traced:
+            await self._trace(subject)
+        elif trial is not None:
+            await asyncio.sleep(self._settle + _RETRY_PAUSE * (trial.attempts - 1))
+            point, patience = state.points[trial.point], _MIN_PATIENCE + 3 * state.aftermath
+            async with self._probe.reaching(subject, point, trial, patience) as is_reached:
+                if is_reached:
+                    state.batch.append(next(i for i, e in enumerate(state.trials) if e is trial))
+                    state.write(self._path)
+
+    async def _trace(self, subject: Subject) -> None:
+        state, traces = self._state, self._traces
+        if not traces:
+            self._idle = await self._probe.idle_steps()
+        else:
+            state.aftermath = select_points(traces, self._idle, str).aftermath
+            await asyncio.sleep(self._settle)
+        trace, traced = await self._probe.trace(subject, self._idle, traces[0] if traces else None)
+        traces.append(trace)
+        node = subject.recovering
+        spots = [str(e) for e in traced.blind_spots if node is None or e.node == node.machine]
+        spots += ["the steps that did not fit into a trace"] if traced.truncated else []
+        state.blind_spots = list(dict.fromkeys([*state.blind_spots, *spots]))
+
+    @property
+    def _settle(self) -> float:
+        """The seconds in which the operations before have made their last steps."""
+        return _MIN_SETTLE + 2 * self._state.aftermath
+
+    # --- checks that end as soon as they hold -----------------------------------------------------
+
+    async def wait(self, seconds: Any) -> None:
+        length = number(seconds, self._context.scope())
+        await super().wait(min(length, self._settle) if self._is_quick else length)
+
+    async def expect(self, expectation: Any, window: Window | None = None) -> None:
+        location = caller_location()
+        if self._is_quick and isinstance(expectation, Appears | Agrees):
+            now, pause = self._context.now, _FIRST_PAUSE
+            deadline = now() + number(expectation.within, self._context.scope())
+            expectation = replace(expectation, within=0.0)
+            while now() < deadline:
+                verdict = await self._evaluator.evaluate_expectation(expectation, None)
+                if verdict.result is Result.PASSED:
+                    return
+                is_hopeless = self._config.line(location).text in self._state.undecided_checks
+                if is_hopeless and verdict.result is Result.INCONCLUSIVE:
+                    break
+                await asyncio.sleep(min(pause, max(0.0, deadline - now())))
+                pause = min(2 * pause, _LONGEST_PAUSE)
+        await self._steps.expect(location, expectation, window)
