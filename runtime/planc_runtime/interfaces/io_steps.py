@@ -86,7 +86,10 @@ class IoStep:
     write are joined: `MULTI+XADD+EXEC`. See also `UNKNOWN_DATA` and `TLS_DATA`.
     """
     peer: str
-    """The node or mock at the other end of a message. It is empty for files and for clients."""
+    """The host at the other end of a message: a node, or `mock-NAME` for a mock.
+
+    It is empty for files and for clients. Answers to planc's own probes are no steps.
+    """
     texts: tuple[str, ...]
     """The exact names by which a pattern can match: each command, or both paths of a rename."""
     time: float

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
 from planc_vocabulary.faults import FAULTS, HOOKS, ON_PORT
+from planc_vocabulary.io_steps import AT_STEP
 
 Fidelity = Literal["exact", "approximate", "not possible"]
 
@@ -23,7 +24,7 @@ CAPABILITIES = (
         for fault in FAULTS.values()
         if fault.category != "node" and fault.capability != HOOKS
     ),
-    ON_PORT, "ipv6", "multicast", "retransmit",
+    ON_PORT, AT_STEP, "ipv6", "multicast", "retransmit",
 )  # fmt: skip
 """All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and network
 features that are not faults.

@@ -25,7 +25,7 @@ EXTERNAL = Backend(
                 **dict.fromkeys(CAPABILITIES, impossible(_NO_ACCESS)),
                 **WITHOUT_PODS,
                 **dict.fromkeys(
-                    ("probe", "ipv6", "multicast", "retransmit"),
+                    ("probe", "at_step", "ipv6", "multicast", "retransmit"),
                     impossible("planc knows only the address of a server"),
                 ),
                 "crash": approximate("the service's hook `crash` and its undo"),

@@ -42,6 +42,7 @@ _SUPPORT: dict[str, Support] = {
     "refuse": exact("new connections are answered with a reset"),
     "cut": exact("open connections are reset"),
     "on_port": exact("the packet filters match the port"),
+    "at_step": impossible("planc does not intercept the system calls of a pod"),
     "corrupt": impossible("a pod does not verify checksums, so it would accept damaged data"),
     "retransmit": impossible("the TCP settings of a pod are read-only"),
     "ipv6": impossible("a node has only the primary address of its pod"),

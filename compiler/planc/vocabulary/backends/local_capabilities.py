@@ -49,6 +49,9 @@ _WATCHED_FILES = {
         "every write is journaled (seccomp) and rolled back when the node is down; libaio and "
         "mappings above 64 MiB are not tracked and make the fault indeterminate"
     ),
+    "at_step": exact(
+        "file calls, sends and reads are intercepted with seccomp, and the call waits for the fault"
+    ),
 }
 _RESOURCES = {
     "limit_memory": approximate(

@@ -47,6 +47,7 @@ SIM = Backend(
                 "refuse": exact("a SYN gets an RST"),
                 "cut": exact("both ends receive an RST"),
                 "on_port": exact("the fault applies to TCP and UDP packets to and from the port"),
+                "at_step": exact("the call waits for the fault, even in the middle of a callback"),
                 "skew": exact("the wall clock of the host"),
                 "jump": exact("the wall clock of the host"),
                 "drift": exact("the wall clock, the monotonic clock and timers"),

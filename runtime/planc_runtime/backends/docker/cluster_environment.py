@@ -14,6 +14,8 @@ from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
+from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.docker import (
     capabilities,
@@ -62,6 +64,8 @@ from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
+from planc_runtime.linux.netns.network import TESTER
+from planc_vocabulary.io_steps import AT_STEP
 
 _FIRST_PORT = 20000
 """The first port to assign if a plan requests any port. Each node has its own port space."""
@@ -69,11 +73,12 @@ _STOP_TIMEOUT = 3.0
 """Seconds allowed for killing the nodes."""
 
 
-class DockerWorld:
+class DockerWorld(WatchedWorld):
     """A `World` of containers. Create it with `open()`."""
 
     name = "docker"
     real_time = True
+    _steps: RemoteStepWatch | None = None
 
     def __init__(
         self, settings: Settings, engine: EngineClient, reaper: Reaper, options: DockerConfig
@@ -132,8 +137,11 @@ class DockerWorld:
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
         directory, faults = self._settings.directory, self._settings.faults & self.capabilities
+        if AT_STEP in faults:
+            self._steps = RemoteStepWatch(self.now, directory)
+            self.host(TESTER)
         self._instrumentation = Instrumentation(
-            self._engine, network.rpc, faults, directory, self._volumes.root
+            self._engine, network.rpc, faults, directory, self._volumes.root, self._steps
         )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
         self._commands = ContainerCommands(
@@ -174,6 +182,7 @@ class DockerWorld:
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=address6,
         )
+        self._name_host(name, address, address6, is_node=True)
         self._holders.add(name)
         fault_calls = HostFaultCalls(self._send_state, self._forget)
         node = DockerNode(
@@ -216,7 +225,9 @@ class DockerWorld:
 
     def host(self, name: str) -> contextvars.Context:
         """Return a context of this process whose sockets are on a host of the test network."""
-        return self.network.host(name)
+        context = self.network.host(name)
+        self._name_host(name, self.network.address(name), self.network.address6(name))
+        return context
 
     async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program of this host on a host of the test network; see `CanExec`."""
@@ -367,6 +378,8 @@ class DockerWorld:
             # exits.
             self._reaper.disconnect()
             self._watch.close()
+            if self._steps is not None:
+                self._steps.close()
             if self._network is not None:
                 self._network.close()
             self._engine.close()

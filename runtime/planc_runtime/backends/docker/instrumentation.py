@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
@@ -20,8 +21,9 @@ from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
+from planc_vocabulary.io_steps import AT_STEP
 
-_FILES = frozenset({"fill_disk", "lose_unsynced"})
+_FILES = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
 """Faults that require all changes to a node's files to be intercepted."""
 _LIMITS = frozenset({"exhaust_files", "limit_memory"})
 """Faults whose effect is a refused request for a resource."""
@@ -43,7 +45,9 @@ class Instrumentation:
         faults: frozenset[str],
         directory: Path,
         volume_root: Path,
+        steps: RemoteStepWatch | None = None,
     ) -> None:
+        self._steps = steps
         self._engine = engine
         self._rpc = rpc
         self._faults = faults
@@ -67,6 +71,8 @@ class Instrumentation:
         files: State = dict.fromkeys(self._faults & _LIMITS, True)
         if self._faults & _FILES:
             files.update(self._disk(spec, placement))
+        if self._steps is not None:
+            files["steps"] = self._steps.settings(placement.name)
         calls: tuple[SyscallRule, ...] = ()
         if self._faults & _INTERCEPTED:
             calls = syscall_sets.SYNCS + syscall_sets.calls_for(files)

@@ -54,8 +54,9 @@ def build(
         code.call("prctl", seccomp.NO_NEW_PRIVS, 1)
         code.call("seccomp", seccomp.SET_FILTER, seccomp.NEW_LISTENER, header, result=control + 16)
     vector = code.data(struct.pack("=QQ", code.data(key.encode()), len(key.encode())))
-    message = struct.pack("=7Q", 0, 0, vector, 1, control, len(rights) if calls else 0, 0)
-    code.call("sendmsg", _CONNECTION, code.data(message))
+    message = struct.pack("=8Q", 0, 0, vector, 1, control, len(rights) if calls else 0, 0, 0)
+    # The filter may intercept sendmsg, and nobody has its listener yet.
+    code.call("sendmmsg", _CONNECTION, code.data(message), 1)
     code.call("read", _CONNECTION, code.data(b""), 1)
     for folder in [""] if "/" in program else path.split(":"):
         code.try_execute(os.fsencode(os.path.join(folder, program)), skipped=1)

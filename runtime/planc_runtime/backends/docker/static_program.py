@@ -32,7 +32,7 @@ _MACHINES = {
     "x86_64": _Machine(
         62,
         {
-            "read": 0, "write": 1, "socket": 41, "connect": 42, "sendmsg": 46, "execve": 59,
+            "read": 0, "write": 1, "socket": 41, "connect": 42, "sendmmsg": 307, "execve": 59,
             "prctl": 157, "exit_group": 231, "ppoll": 271, "dup3": 292, "seccomp": 317,
         },
         "bb00026000"  # mov ebx, TABLE
@@ -48,8 +48,8 @@ _MACHINES = {
     "aarch64": _Machine(
         183,
         {
-            "read": 63, "write": 64, "socket": 198, "connect": 203, "sendmsg": 211, "execve": 221,
-            "prctl": 167, "exit_group": 94, "ppoll": 73, "dup3": 24, "seccomp": 277,
+            "read": 63, "write": 64, "socket": 198, "connect": 203, "sendmmsg": 269,
+            "execve": 221, "prctl": 167, "exit_group": 94, "ppoll": 73, "dup3": 24, "seccomp": 277,
         },
         "130ca0d2 73020891"  # mov x19, TABLE
         "680240a9 610a41a9"  # next: ldp x8, x0, [x19]; ldp x1, x2, [x19, 16]

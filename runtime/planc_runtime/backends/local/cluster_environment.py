@@ -17,6 +17,8 @@ from typing import Any
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.file_damage import damage as damaged
 from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
+from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.local import pause_fault
 from planc_runtime.backends.local.auxiliary_command_launcher import (
@@ -38,16 +40,17 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.linux.netns.network import NetnsNetwork
+from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import SupervisorClient
+from planc_vocabulary.io_steps import AT_STEP
 
 ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 """The capabilities that every host and network mode has."""
 
-_NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced"})
+_NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
 """Faults that require all changes to a node's files to be intercepted."""
 
 LIMITS = frozenset({"exhaust_files", "limit_memory"})
@@ -66,11 +69,12 @@ _EXIT_TIMEOUT = 0.5
 """Seconds within which killed processes must be gone, plus any time left over."""
 
 
-class LocalWorld:
+class LocalWorld(WatchedWorld):
     """A `World` of real processes. Create it with `open()`."""
 
     name = "local"
     real_time = True
+    _steps: RemoteStepWatch | None = None
 
     def __init__(self, settings: Settings, network: Network, control: SupervisorClient) -> None:
         self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
@@ -85,6 +89,9 @@ class LocalWorld:
         self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
+        if AT_STEP in settings.faults & self.capabilities:
+            self._steps = RemoteStepWatch(self.now, settings.directory)
+            self.host(TESTER)
 
     @classmethod
     async def open(cls, settings: Settings) -> LocalWorld:
@@ -126,6 +133,7 @@ class LocalWorld:
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=self._network.address6(name),
         )
+        self._name_host(name, address, placement.address6, is_node=True)
         self._nodes[name] = LocalNode(
             placement,
             self._control,
@@ -141,7 +149,10 @@ class LocalWorld:
 
     def host(self, name: str) -> contextvars.Context:
         """Return a context of this process whose sockets belong to a separate host, if possible."""
-        return self._network.host(name)
+        context, network = self._network.host(name), self._network
+        if isinstance(network, NetnsNetwork | RedirectNetwork):
+            self._name_host(name, network.address(name), network.address6(name))
+        return context
 
     async def exec_command(self, host: str, command: HostCommand) -> SupervisedCommand:
         """Run a program on a host, with the same network, names and clock as the host's node."""
@@ -204,6 +215,8 @@ class LocalWorld:
         if requested & _NEED_FILE_INTERCEPTION:
             store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)
+        if self._steps is not None:
+            seen["steps"] = self._steps.settings(placement.name)
         return seen or None
 
     def _store(self, node: str) -> Path:
@@ -296,6 +309,8 @@ class LocalWorld:
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
+            if self._steps is not None:
+                self._steps.close()
             node_coverage.tidy(self._settings.directory)
             shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
             _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)

@@ -8,11 +8,14 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from planc_runtime.backend_support.io_steps.watch import StepWatch
+from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
 from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.io_steps import NodeSteps
 from planc_runtime.backends.sim.module_isolation import PrivateState
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.node import SimNode
@@ -22,13 +25,14 @@ from planc_runtime.backends.sim.version_feature_flags import Behaviour
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, Placement
+from planc_vocabulary.io_steps import AT_STEP
 
 CONTROLLER = "planc"
 """The name of the host that the scenario itself runs on."""
 _FIRST_PID = 1000
 
 
-class SimWorld(FaultMixin):
+class SimWorld(FaultMixin, WatchedWorld):
     """See `World` for the contract."""
 
     name = "sim"
@@ -50,6 +54,7 @@ class SimWorld(FaultMixin):
         self._fault_handles: list[SimFaultHandle] = []
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
+        self._steps = StepWatch(self.now) if AT_STEP in settings.faults else None
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
@@ -108,6 +113,7 @@ class SimWorld(FaultMixin):
         (directory / "logs").mkdir(parents=True, exist_ok=True)
         self._nodes[name] = SimNode(self, placement, host)
         self.network.messages.nodes.add(name)
+        self._name_host(name, host.address, is_node=True)
         return placement
 
     def node(self, placement: Placement) -> SimNode:
@@ -175,6 +181,8 @@ class SimWorld(FaultMixin):
                 remarks, node.log.path.name, size, now
             )
         incarnation.private_state = PrivateState(launch.path, launch.env)
+        if self._steps is not None:
+            incarnation.steps = NodeSteps(incarnation, self._steps)
         self.incarnations.append(incarnation)
         self.loop.processes.append(incarnation)
         if node.host.cost:
@@ -201,6 +209,7 @@ class SimWorld(FaultMixin):
 
     def _host_process(self, name: str, address: str) -> Process:
         host = Host(name, address, 0.0)
+        self._name_host(name, address)
         self.network.add(host)
         return self._process(name, host)
 

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 FULL_SPEED = 50e-6
 """The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""
 
-_NODES = {"crash", "stop", "restart", "pause", "signal", "probe"}
+_NODES = {"crash", "stop", "restart", "pause", "signal", "probe", "at_step"}
 _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
 _CONNECTIONS = {"refuse", "cut", "on_port"}
 _CLOCKS = {"skew", "jump", "drift"}

@@ -13,10 +13,12 @@ from collections.abc import Callable
 from fcntl import F_GETFL, fcntl
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retry_loops
+from planc_runtime.backends.sim import blocking_retry_loops, file_calls
 from planc_runtime.backends.sim.file_durability_model import File
+from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
+from planc_vocabulary.io_steps import Verb
 
 WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -78,6 +80,7 @@ class Descriptor:
     def size(self) -> int:
         return int(real.fstat(self.number).st_size)
 
+    @file_step(lambda self: file_calls.on_file(Verb.SYNCS, self.number))
     def sync(self) -> None:
         """Implement fsync, fdatasync and msync."""
         if not begin_sync(self.process, self._drop_dirty_pages):
@@ -163,6 +166,7 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
     return known
 
 
+@file_step(file_calls.opening)
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
     """Implement open(2), and record the file that it creates or truncates."""
     if not flags & WRITING_FLAGS:
@@ -229,6 +233,7 @@ class NodeFile(io.FileIO):
             descriptors[number] = self._descriptor
         process.adopt(self)
 
+    @file_step(lambda self, data: file_calls.on_file(Verb.WRITES, self.fileno(), data))
     def write(self, data: Any) -> int:
         descriptor = self._descriptor
         if descriptor.process.dead:
@@ -240,6 +245,7 @@ class NodeFile(io.FileIO):
         descriptor.wrote(count, data)
         return count
 
+    @file_step(lambda self, size=None: file_calls.on_file(Verb.TRUNCATES, self.fileno()))
     def truncate(self, size: int | None = None) -> int:
         if self._descriptor.process.dead:
             return 0

@@ -19,6 +19,7 @@ from planc_runtime.backends.sim.callbacks import Callback
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.host import Host
+    from planc_runtime.backends.sim.io_steps import NodeSteps
     from planc_runtime.backends.sim.module_isolation import PrivateState
     from planc_runtime.backends.sim.readiness import Readiness
     from planc_runtime.backends.sim.threads import ThreadScheduler
@@ -34,6 +35,8 @@ class Process:
     """One run of a program on a host. The module docstring explains `blocked`."""
 
     is_node = False
+    steps: NodeSteps | None = None
+    """Set for a node in a scenario that watches I/O steps."""
 
     def __init__(self, name: str, host: Host, loop: SimLoop, seed: str, pid: int) -> None:
         self.name = name

@@ -16,6 +16,7 @@ from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sockets import Listener, SimSocket
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
+from planc_runtime.backends.sim.watched_transport import AcceptedTransport, OpenedTransport
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -113,10 +114,10 @@ class Handshake:
         reverse = network.link(target.name, host.name).lane(self.port, 0)
         source = "127.0.0.1" if self.address.startswith("127.") else host.address
         local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
-        near = StreamTransport(network, self.process, forward, reverse, SimSocket(local, remote))
-        server = StreamTransport(
-            network, listener.process, reverse, forward, SimSocket(remote, local)
-        )
+        opened = StreamTransport if self.process.steps is None else OpenedTransport
+        accepted = StreamTransport if listener.process.steps is None else AcceptedTransport
+        near = opened(network, self.process, forward, reverse, SimSocket(local, remote))
+        server = accepted(network, listener.process, reverse, forward, SimSocket(remote, local))
         near.peer, server.peer = server, near
         if self.loop.behaviour.socket_states:
             server.sock.inherit(listener.sock)

@@ -12,10 +12,12 @@ from contextvars import Context
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.io_steps import cannot_see
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.backends.sim.ports import Reuse
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sockets import SimSocket
+from planc_runtime.interfaces.io_steps import Unseen
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.callbacks import Callback
@@ -111,6 +113,7 @@ class DatagramTransport(asyncio.DatagramTransport):
         target = self.network.at(address, host)
         if target is None:
             return
+        cannot_see(self.process, Unseen.DATAGRAMS, address)
         link = self.network.link(host.name, target.name).lane(self.port, port)
         now = self.process.now()
         copies = link.datagrams(now, data)

@@ -25,6 +25,7 @@ from planc_runtime.linux.host_faults.rlimits import Limits
 from planc_runtime.linux.host_faults.vdso_patch import Unpatchable
 from planc_runtime.linux.process import libc
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
+from planc_runtime.linux.syscalls.caller_sockets import duplicate_socket
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
@@ -57,6 +58,7 @@ def probe() -> ProbeResult:
         trials: list[tuple[tuple[str, ...], Callable[[_Child], None]]] = [
             (("slow_disk", "fail_fsync"), _try_syncs),
             (("fill_disk", "lose_unsynced"), _try_writes),
+            (("at_step",), _try_steps),
             (("skew", "jump", "drift"), _try_clock),
             (("exhaust_files",), _try_files),
             (("limit_memory",), _try_memory),
@@ -183,6 +185,27 @@ def _try_writes(child: _Child) -> None:
         raise NoEffect("a write that should have failed succeeded")
     if seen[0][1] != len(b"somewords"):
         raise NoEffect("the arguments of a write cannot be read")
+
+
+def _try_steps(child: _Child) -> None:
+    """Check that a write and the socket of a call can be inspected."""
+    _try_writes(child)
+    assert child.listener is not None
+    sockets = []
+
+    def inspect(call: Call) -> None:
+        sockets.append(duplicate_socket(call))
+        broker.respond(call)
+
+    broker = SyscallBroker(child.listener)
+    broker.handle(syscall_sets.SYNCS, inspect)
+    child.begin(b"sync")
+    child.calls()
+    broker.take()
+    child.answer()
+    if sockets[0] is None:
+        raise NoEffect("the sockets of a process cannot be inspected (pidfd_getfd)")
+    sockets[0].close()
 
 
 def _try_clock(child: _Child) -> None:

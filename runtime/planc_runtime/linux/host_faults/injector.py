@@ -13,7 +13,7 @@ import contextlib
 import os
 import selectors
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.linux.host_faults import rlimits
 from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
@@ -30,6 +30,9 @@ from planc_runtime.linux.proxy.syscall_redirector import Redirector
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
+if TYPE_CHECKING:
+    from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
+
 State = dict[str, Any]
 
 
@@ -44,6 +47,7 @@ class HostFaultInjector:
         self._syncs: SyncHandler | None = None
         self._writes: WriteInterceptor | None = None
         self._free_space: FreeSpaceHandler | None = None
+        self._steps: StepInterceptor | None = None
         self._journals: list[Journal] = []
         self._rlimit_hits: RlimitHitCounter | None = None
         self._first_disk: State | None = None
@@ -60,7 +64,8 @@ class HostFaultInjector:
         `files` selects what is intercepted in addition to syncs: file changes, as {"data":
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
         "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
-        further directories with their stores, and the "mounts" of `ContainerPaths`.
+        further directories with their stores, and the "mounts" of `ContainerPaths`. With
+        "steps", the node's I/O steps are reported to a `RemoteStepWatch`.
         """
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker)
@@ -77,6 +82,11 @@ class HostFaultInjector:
             self._free_space = FreeSpaceHandler(self._broker, disks, container)
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync
+            if "steps" in files:
+                from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
+
+                self._steps = StepInterceptor(self._broker, files["steps"], disks, container)
+                self._selector.register(self._steps, selectors.EVENT_READ)
         self._rlimit_hits.memory = self._memory_limited
         if self._first_disk is not None:
             self._apply_disk(self._first_disk)
@@ -85,13 +95,18 @@ class HostFaultInjector:
     def use_proxy(self, prefix: str, address: str) -> None:
         """Route the node's connections through the proxy of an address range."""
         assert self._broker is not None
-        Redirector(self._broker, RouteResolver(prefix, address))
+        resolver = RouteResolver(prefix, address)
+        Redirector(self._broker, resolver)
+        if self._steps is not None:
+            self._steps.route_by(resolver.destination)
 
     def timeout(self) -> float | None:
         """Return the seconds until `process_events` has scheduled work."""
         waits = [self._clock.timeout(), self._throttle.timeout()]
         if self._syncs is not None:
             waits.append(self._syncs.timeout())
+        if self._steps is not None:
+            waits.append(self._steps.timeout())
         return min((wait for wait in waits if wait is not None), default=None)
 
     def process_events(self, ready: Iterable[object]) -> None:
@@ -100,6 +115,8 @@ class HostFaultInjector:
             self._selector.unregister(self._broker)
         if self._syncs is not None:
             self._syncs.finish_due()
+        if self._steps is not None:
+            self._steps.process_events(is_readable=self._steps in ready)
         self._clock.tick()
         self._throttle.tick()
 
@@ -142,6 +159,7 @@ class HostFaultInjector:
             affected["delayed"] = self._syncs.delayed
             affected["failed"] = self._syncs.failed
             affected["refused"] = 0 if self._writes is None else self._writes.refused
+            affected["refused"] += 0 if self._steps is None else self._steps.refused
             affected["asked"] = 0 if self._free_space is None else self._free_space.asked
         if self._rlimit_hits is not None:
             affected.update(self._rlimit_hits.counts())
@@ -151,6 +169,9 @@ class HostFaultInjector:
         """Finalize the counters and save the journal after the node has exited."""
         if self._syncs is not None:
             self._syncs.end()
+        if self._steps is not None:
+            self._selector.unregister(self._steps)
+            self._steps.close()
         for journal in self._journals:
             journal.save()
 

@@ -150,7 +150,7 @@ class WriteInterceptor:
             for each in self._journals:
                 each.record_untracked("written by io_submit")
             return 0
-        descriptor = arguments[_DESCRIPTOR.get(name, 0)]
+        descriptor = arguments[WRITTEN_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
         if not path.startswith(self._prefixes):
             return 0
@@ -182,7 +182,7 @@ class WriteInterceptor:
 
     def _check_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name in _MKDIR_ARGUMENTS:
-            path = _path(caller, arguments, *_MKDIR_ARGUMENTS[name])
+            path = path_argument(caller, arguments, *_MKDIR_ARGUMENTS[name])
             if not path.startswith(self._prefixes) or os.path.lexists(path):
                 return 0
             if (journal := self._journal_of(path)) is not None and not self.full:
@@ -190,10 +190,10 @@ class WriteInterceptor:
             return errno.ENOSPC if self.full else 0
         if not self._journals:
             return 0
-        if name in _OPEN_ARGUMENTS:
+        if name in OPEN_ARGUMENTS:
             self._open(caller, name, arguments)
             return 0
-        paths = [_path(caller, arguments, *indexes) for indexes in _PATH_ARGUMENTS[name]]
+        paths = [path_argument(caller, arguments, *indexes) for indexes in PATH_ARGUMENTS[name]]
         self._count(paths[-1])
         for path in paths:
             if (journal := self._journal_of(path)) is None or not journal.holds(path):
@@ -208,25 +208,29 @@ class WriteInterceptor:
         return 0
 
     def _open(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> None:
-        folder, path_index = _OPEN_ARGUMENTS[name]
-        path = _path(caller, arguments, folder, path_index, follow=True)
+        folder, path_index = OPEN_ARGUMENTS[name]
+        path = path_argument(caller, arguments, folder, path_index, follow=True)
         self._count(path)
         if (journal := self._journal_of(path)) is None:
             return
-        match name:
-            case "creat":
-                flags = os.O_CREAT | os.O_TRUNC
-            case "openat2":
-                flags = caller.number(arguments[2]) or 0
-            case _:
-                flags = arguments[path_index + 1]
+        flags = open_flags(caller, name, arguments)
         if flags & os.O_CREAT:
             journal.creating(path)
         if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
             journal.contents.changing(path, os.stat(path), 0, END)
 
 
-def _path(
+def open_flags(caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
+    match name:
+        case "creat":
+            return os.O_CREAT | os.O_TRUNC
+        case "openat2":
+            return caller.number(arguments[2]) or 0
+        case _:
+            return arguments[OPEN_ARGUMENTS[name][1] + 1]
+
+
+def path_argument(
     caller: Caller,
     arguments: tuple[int, ...],
     folder: int | None,
@@ -240,10 +244,10 @@ def _path(
 
 # --- argument positions ---
 
-_DESCRIPTOR = {"mmap": 4, "splice": 2, "copy_file_range": 2}
+WRITTEN_DESCRIPTOR = {"mmap": 4, "splice": 2, "copy_file_range": 2}
 """The index of the argument that is the written file, if it is not the first."""
 
-_OPEN_ARGUMENTS: dict[str, tuple[int | None, int]] = {
+OPEN_ARGUMENTS: dict[str, tuple[int | None, int]] = {
     "open": (None, 0),
     "openat": (0, 1),
     "openat2": (0, 1),
@@ -254,7 +258,7 @@ _OPEN_ARGUMENTS: dict[str, tuple[int | None, int]] = {
 _MKDIR_ARGUMENTS: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
 """New directories need space and are durable at once."""
 
-_PATH_ARGUMENTS: dict[str, tuple[tuple[int | None, int], ...]] = {
+PATH_ARGUMENTS: dict[str, tuple[tuple[int | None, int], ...]] = {
     "rename": ((None, 0), (None, 1)),
     "renameat": ((0, 1), (2, 3)),
     "renameat2": ((0, 1), (2, 3)),

@@ -78,6 +78,11 @@ class RouteResolver:
             self._ports[key] = RESPONSE.unpack(answer)[0]
         return self._ports[key]
 
+    def destination(self, address: str, port: int) -> str:
+        """Return the address of the host that a connection to an endpoint leads to."""
+        proxied = (target for (target, _), own in self._ports.items() if own == port)
+        return next(proxied, address) if address == self.proxy_address else address
+
     def report_packet(self, address: str) -> None:
         """Report an affected packet that the proxy itself will not see."""
         connection, _ = self._open()

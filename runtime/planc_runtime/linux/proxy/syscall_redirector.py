@@ -8,9 +8,7 @@ node is dropped. All other calls continue unchanged.
 
 from __future__ import annotations
 
-import ctypes
 import errno
-import os
 import socket
 import struct
 from collections.abc import Callable
@@ -19,7 +17,8 @@ from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.listener_lookup import is_listening
 from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.caller_state import Caller, signed
+from planc_runtime.linux.syscalls.caller_sockets import duplicate_socket
+from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
@@ -27,8 +26,6 @@ _LOCALHOST = "127.0.0.1"
 _ANYWHERE = ("0.0.0.0", _LOCALHOST)
 _MESSAGE = struct.Struct("=QI4xQQ")
 """The head of a msghdr: name, its length, vectors, their number."""
-_PIDFD_OPEN, _PIDFD_GETFD = 434, 438
-_libc = ctypes.CDLL(None, use_errno=True)
 
 
 class Redirector:
@@ -114,7 +111,7 @@ class Redirector:
 
     def _give_address(self, call: Call) -> None:
         """Bind an unbound datagram socket to its node's address. The kernel would use 127.0.0.1."""
-        found = _duplicate_socket(call)
+        found = duplicate_socket(call)
         if found is None:
             return
         with found:
@@ -124,7 +121,7 @@ class Redirector:
 
     def _is_stream(self, call: Call) -> bool:
         """Return whether a socket is TCP. Assume that it is if it cannot be inspected."""
-        found = _duplicate_socket(call)
+        found = duplicate_socket(call)
         if found is None:
             return True
         with found:
@@ -132,7 +129,7 @@ class Redirector:
 
     def _speaks_ipv4(self, call: Call, named: sockaddr.Endpoint) -> bool:
         """Return whether a socket accepts IPv4 connections."""
-        found = _duplicate_socket(call) if named.mapped else None
+        found = duplicate_socket(call) if named.mapped else None
         if found is None:
             return True
         with found:
@@ -148,20 +145,3 @@ def read_address(call: Call) -> bytes:
 def rewrite(broker: SyscallBroker, call: Call, content: bytes) -> None:
     """Overwrite the address argument of a call. Raises OSError."""
     broker.write(call, call.arguments[1] + sockaddr.REWRITE_OFFSET, content)
-
-
-def _duplicate_socket(call: Call) -> socket.socket | None:
-    """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
-    watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
-    if watched < 0:
-        return None
-    try:
-        descriptor = _libc.syscall(_PIDFD_GETFD, watched, signed(call.arguments[0]), 0)
-    finally:
-        os.close(watched)
-    return socket.socket(fileno=descriptor) if descriptor >= 0 else None
-
-
-def _process_of(thread: int) -> int:
-    with open(f"/proc/{thread}/status") as lines:
-        return next(int(line.split()[1]) for line in lines if line.startswith("Tgid:"))

@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, BinaryIO, TypeVar
 
+import planc_vocabulary
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.libc import watch_process
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
@@ -28,11 +29,12 @@ T = TypeVar("T")
 
 _ROOT = Path(__file__).resolve().parents[3]
 """The directory that contains the package planc_runtime."""
+_VOCABULARY_ROOT = Path(planc_vocabulary.__file__).resolve().parents[1]
 
 _SUPERVISOR_GONE = "its supervisor process was terminated externally"
 
 _START = (
-    "import sys; sys.path.insert(0, sys.argv.pop(1));"
+    "import sys; sys.path.insert(0, sys.argv.pop(1)); sys.path.append(sys.argv.pop(1));"
     "from planc_runtime.linux.supervisor.world_supervisor import main; main()"
 )
 
@@ -323,7 +325,7 @@ def _start_supervisor(
     measured = any(name.startswith("COVERAGE_PROCESS_") for name in os.environ)
     flags = ["-I", "-X", "utf8", *([] if measured else ["-S"])]
     descriptors = (connection.fileno(), config.inherited.fileno())
-    arguments = [str(_ROOT), *map(str, descriptors), config.mode, str(config.names)]
+    arguments = [*map(str, (_ROOT, _VOCABULARY_ROOT, *descriptors)), config.mode, str(config.names)]
     return subprocess.Popen(
         [sys.executable, *flags, "-c", _START, *arguments],
         pass_fds=descriptors,

@@ -14,7 +14,7 @@ from typing import NamedTuple, NoReturn
 
 from planc_runtime.linux.process import libc
 from planc_runtime.linux.syscalls import seccomp
-from planc_runtime.linux.syscalls.fd_passing import send_descriptor
+from planc_runtime.linux.syscalls.fd_passing import send_descriptor, send_unfiltered
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
 _SIGNALS_TO_RESET = (
@@ -129,9 +129,9 @@ def _exec_child(program: Program, node_supervisor: int, report: socket.socket) -
         step = f"execute {program.argv[0]}"
         os.execve(program.argv[0], program.argv, program.env)
     except OSError as error:
-        report.sendall(f"cannot {step}: {error.strerror}".encode())
+        send_unfiltered(report, f"cannot {step}: {error.strerror}".encode())
     except BaseException as error:
-        report.sendall(f"cannot {step}: {error!r}".encode())
+        send_unfiltered(report, f"cannot {step}: {error!r}".encode())
     os._exit(1)
 
 

@@ -65,10 +65,29 @@ class Caller:
 
     def vector_length(self, address: int, count: int) -> int:
         """Return the total length of an iovec array."""
+        return sum(length for _, length in self._vectors(address, count))
+
+    def buffers(self, name: str, arguments: tuple[int, ...]) -> list[tuple[int, int]]:
+        """Return the addresses and lengths of the memory that a call reads into or writes from."""
+        match name:
+            case "read" | "write" | "pwrite64" | "recvfrom" | "sendto":
+                return [(arguments[1], arguments[2])]
+            case "readv" | "writev" | "pwritev" | "pwritev2":
+                return self._vectors(arguments[1], arguments[2])
+            case "recvmsg" | "sendmsg":
+                # The iovec array of a msghdr has the same layout as an iovec.
+                return [
+                    each
+                    for at in self._vectors(arguments[1] + 16, 1)
+                    for each in self._vectors(*at)
+                ]
+        return []
+
+    def _vectors(self, address: int, count: int) -> list[tuple[int, int]]:
         count = min(count, _MOST_VECTORS)
         raw = self.memory(address, count * _VECTOR.size)
         complete_vectors = raw[: len(raw) // _VECTOR.size * _VECTOR.size]
-        return sum(length for _, length in _VECTOR.iter_unpack(complete_vectors))
+        return list(_VECTOR.iter_unpack(complete_vectors))
 
     def number(self, address: int) -> int | None:
         """Read an 8-byte number from an address. Return None for a null pointer."""

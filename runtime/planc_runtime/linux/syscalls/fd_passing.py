@@ -22,9 +22,16 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 def send_descriptor(connection: socket.socket, descriptor: int) -> None:
     """Send a descriptor with a one-byte payload."""
-    byte = ctypes.create_string_buffer(b".", 1)
-    vector = ctypes.create_string_buffer(_VECTOR.pack(ctypes.addressof(byte), 1), _VECTOR.size)
-    content = _CONTROL.pack(_CONTROL_LENGTH, socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptor)
+    rights = _CONTROL.pack(_CONTROL_LENGTH, socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptor)
+    send_unfiltered(connection, b".", rights)
+
+
+def send_unfiltered(connection: socket.socket, payload: bytes, content: bytes = b"") -> None:
+    """Send a short payload, with the ancillary data `content`."""
+    data = ctypes.create_string_buffer(payload, len(payload))
+    vector = ctypes.create_string_buffer(
+        _VECTOR.pack(ctypes.addressof(data), len(payload)), _VECTOR.size
+    )
     control = ctypes.create_string_buffer(content, len(content))
     message = ctypes.create_string_buffer(
         _MESSAGE.pack(

@@ -109,6 +109,15 @@ def write(listener: int, call: Call, address: int, content: bytes) -> None:
         os.close(handle)
 
 
+def is_waiting(listener: int, call: Call) -> bool:
+    """Return False if a signal has interrupted a call, or its thread has exited."""
+    try:
+        _require_waiting(listener, call)
+    except OSError:
+        return False
+    return True
+
+
 def _require_waiting(listener: int, call: Call) -> None:
     """Check that the call is still pending, so that its thread id has not been reused."""
     try:

@@ -29,6 +29,9 @@ class SyscallBroker:
         self._poll.register(listener, select.POLLIN)
         self._handlers: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
         self._listeners: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
+        self.gate: Callable[[Call], object] = self.dispatch
+        """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
+        self._interrupted = 0
 
     def fileno(self) -> int:
         return self._listener
@@ -50,12 +53,14 @@ class SyscallBroker:
             if not events or not events[0][1] & select.POLLIN:
                 return not events
             if (call := seccomp.receive(self._listener)) is not None:
-                self._serve(call)
+                self.gate(call)
         return True
 
-    def _serve(self, call: Call) -> None:
-        """Dispatch a call if it meets the handler's conditions. Another set may have intercepted
+    def dispatch(self, call: Call) -> bool:
+        """Pass a call to its handler, if it meets the conditions. Another set may have intercepted
         it.
+
+        Return False if the response found that the caller no longer waits.
         """
         watched, listener = self._listeners.get(call.number, (None, None))
         if watched is not None and listener is not None and watched.concerns(call.arguments):
@@ -67,10 +72,17 @@ class SyscallBroker:
             handler(call)
         else:
             self.respond(call)
+        return self._interrupted != call.id
 
     def respond(self, call: Call, error: int = 0) -> bool:
         """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
-        return seccomp.respond(self._listener, call, error)
+        was_waiting = seccomp.respond(self._listener, call, error)
+        if not was_waiting:
+            self._interrupted = call.id
+        return was_waiting
+
+    def is_waiting(self, call: Call) -> bool:
+        return seccomp.is_waiting(self._listener, call)
 
     def wait(self, seconds: float) -> bool:
         """Wait for a call without an event loop. Return False if none arrived in time."""

@@ -3,7 +3,8 @@
 A filter cannot be added to a running process, so the sets are chosen at the start
 (`seccomp.listen`). `SYNCS` are rare and always intercepted. `FILES` includes every write and is
 used only for faults of disk contents. `DESCRIPTORS` and `MEMORY` are used only for resource limits,
-and `CONNECTIONS` only with the proxy. Threads of the test process that act as a host use `SOCKETS`.
+`MESSAGES` only to watch I/O steps, and `CONNECTIONS` only with the proxy. Threads of the test
+process that act as a host use `SOCKETS`.
 """
 
 from __future__ import annotations
@@ -100,6 +101,10 @@ MEMORY = (
 )
 """Calls that allocate private memory."""
 
+READS = ("read", "readv", "recvfrom", "recvmsg")
+MESSAGES = tuple(map(SyscallRule, ("sendto", "sendmsg", "listen", *READS)))
+"""Calls that carry the messages of connections, in addition to `WRITES`."""
+
 _ANY_BIT = 0xFFFF_FFFF
 CONNECTIONS = (
     SyscallRule("connect"),
@@ -128,6 +133,7 @@ ARCHITECTURES = {
             "symlink": 88, "symlinkat": 266, "unlink": 87, "unlinkat": 263, "rmdir": 84,
             "mkdir": 83, "mkdirat": 258, "statfs": 137, "fstatfs": 138,
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
+            "read": 0, "readv": 19, "recvfrom": 45, "recvmsg": 47, "listen": 50,
         },
     ),
     "aarch64": Architecture(
@@ -143,6 +149,7 @@ ARCHITECTURES = {
             "renameat2": 276, "linkat": 37, "symlinkat": 36, "unlinkat": 35, "mkdirat": 34,
             "statfs": 43, "fstatfs": 44, "accept": 202, "accept4": 242, "pipe2": 59, "dup": 23,
             "brk": 214, "mremap": 216,
+            "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
         },
     ),
 }  # fmt: skip
@@ -153,6 +160,7 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     requested = what or {}
     return (
         *(FILES if "data" in requested else ()),
+        *(MESSAGES if "steps" in requested else ()),
         *(DESCRIPTORS if "exhaust_files" in requested else ()),
         *(MEMORY if "limit_memory" in requested else ()),
     )

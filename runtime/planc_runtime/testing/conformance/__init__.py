@@ -14,6 +14,7 @@ gone when it is healed.
 from planc_runtime.testing.conformance.clocks import TestClocks
 from planc_runtime.testing.conformance.disks import TestDisks
 from planc_runtime.testing.conformance.fault_effect_counters import TestEffects
+from planc_runtime.testing.conformance.io_steps import TestSteps
 from planc_runtime.testing.conformance.lifecycle import TestLife
 from planc_runtime.testing.conformance.links import (
     TestDatagrams,
@@ -43,4 +44,5 @@ __all__ = [
     "TestResources",
     "TestRetransmission",
     "TestSignals",
+    "TestSteps",
 ]

@@ -13,16 +13,19 @@ import stat
 from collections.abc import Callable
 from typing import Any
 
+from planc_runtime.backends.sim import file_calls
 from planc_runtime.backends.sim.file_descriptors import (
     Descriptor,
     descriptor_of,
     descriptors,
     open_path,
 )
+from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.real_filesystem import real
+from planc_vocabulary.io_steps import Verb
 
 _fcntl = fcntl.fcntl
 _STANDARD_STREAMS = (0, 1, 2)
@@ -90,6 +93,7 @@ def _number(fd: Any) -> int:
     return fd if isinstance(fd, int) else int(fd.fileno())
 
 
+@file_step(file_calls.writing)
 def _write(process: Process, number: int, data: Any) -> int:
     descriptor = descriptor_of(process, number)
     if descriptor is None:
@@ -103,6 +107,7 @@ def _write(process: Process, number: int, data: Any) -> int:
     return count
 
 
+@file_step(file_calls.writing)
 def _pwrite(process: Process, number: int, data: Any, offset: int) -> int:
     descriptor = descriptor_of(process, number)
     if descriptor is None:
@@ -123,6 +128,7 @@ def _before_write(
     return descriptor
 
 
+@file_step(file_calls.writing_buffers)
 def _writev(process: Process, number: int, buffers: Any) -> int:
     data = b"".join(buffers)
     descriptor = _before_write(process, number, len(data), None)
@@ -132,6 +138,7 @@ def _writev(process: Process, number: int, buffers: Any) -> int:
     return count
 
 
+@file_step(file_calls.writing_buffers)
 def _pwritev(process: Process, number: int, buffers: Any, offset: int, flags: int = 0) -> int:
     data = b"".join(buffers)
     place = None if offset == -1 else offset
@@ -146,6 +153,7 @@ def _pwritev(process: Process, number: int, buffers: Any, offset: int, flags: in
     return count
 
 
+@file_step(file_calls.filling)
 def _sendfile(process: Process, out_fd: int, in_fd: int, offset: int | None, count: int) -> int:
     if process.loop.sockets.at(out_fd) is not None:
         # Callers fall back to send(), as they do for a file that sendfile(2) cannot read.
@@ -160,6 +168,7 @@ def _sendfile(process: Process, out_fd: int, in_fd: int, offset: int | None, cou
 
 
 def _wrap_copy(name: str) -> Callable[..., int]:
+    @file_step(lambda process, src, dst, *_, **__: file_calls.filling(process, dst))
     def copy(
         process: Process,
         src: int,
@@ -180,6 +189,7 @@ def _wrap_copy(name: str) -> Callable[..., int]:
     return copy
 
 
+@file_step(file_calls.filling)
 def _fallocate(process: Process, number: int, offset: int, length: int) -> None:
     descriptor = _before_write(process, number, length, offset)
     size = real.fstat(number).st_size
@@ -188,6 +198,9 @@ def _fallocate(process: Process, number: int, offset: int, length: int) -> None:
         descriptor.file.changed(size, offset + length)
 
 
+@file_step(
+    lambda process, path, length: file_calls.on_file(Verb.TRUNCATES, absolute_path(process, path))
+)
 def _truncate(process: Process, path: Any, length: int) -> None:
     if isinstance(path, int):
         descriptor = descriptor_of(process, path)

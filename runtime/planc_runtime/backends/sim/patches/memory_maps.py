@@ -8,9 +8,11 @@ import weakref
 from typing import Any, Self
 
 from planc_runtime.backends.sim.file_descriptors import Descriptor, descriptor_of, descriptors
+from planc_runtime.backends.sim.io_steps import cannot_see
 from planc_runtime.backends.sim.patches.patcher import Patches
 from planc_runtime.backends.sim.process import PROCESS
-from planc_runtime.backends.sim.real_filesystem import real
+from planc_runtime.backends.sim.real_filesystem import path_of, real
+from planc_runtime.interfaces.io_steps import Unseen
 
 _RealMap = mmap.mmap
 
@@ -52,6 +54,8 @@ class Map(_RealMap):
             self._hold = _Hold(self, descriptor.duplicate(real.dup(fileno)), writes)
             if writes and descriptor.file is not None:
                 descriptor.file.mapped = True
+                name = path_of(fileno).removeprefix(f"{descriptor.disk.root}/")
+                cannot_see(process, Unseen.MAPPED_FILE, name)
         return self
 
     def flush(self, *args: Any, **keywords: Any) -> None:

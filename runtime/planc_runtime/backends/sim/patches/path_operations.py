@@ -13,6 +13,7 @@ import os
 from collections.abc import Callable
 from typing import Any
 
+from planc_runtime.backends.sim import file_calls
 from planc_runtime.backends.sim.file_descriptors import (
     WRITING_FLAGS,
     WRITING_MODES,
@@ -23,6 +24,7 @@ from planc_runtime.backends.sim.file_descriptors import (
     unlink_before_rename,
     wrap_raw_file,
 )
+from planc_runtime.backends.sim.io_steps import FileCall, file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.real_filesystem import (
@@ -33,6 +35,7 @@ from planc_runtime.backends.sim.real_filesystem import (
     resolved,
     status,
 )
+from planc_vocabulary.io_steps import Verb
 
 _BY_PATH = ("access", "chmod", "readlink", "chown", "lchown", "mkfifo", "pathconf")
 _ATTRIBUTES = ("getxattr", "setxattr", "listxattr", "removexattr")
@@ -169,6 +172,22 @@ def _note_external(number: int) -> None:
                 host.disk.external.add(key_of(real.fstat(number)))
 
 
+def _renaming(process: Process, src: Any, dst: Any, **dir_fds: Any) -> FileCall | None:
+    old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
+    new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
+    return file_calls.on_name(Verb.RENAMES, old, new)
+
+
+def _linking(process: Process, src: Any, dst: Any, *_: Any, **dir_fds: Any) -> FileCall | None:
+    folder = dir_fds.get("dst_dir_fd", dir_fds.get("dir_fd"))
+    return file_calls.on_name(Verb.CREATES, absolute_path(process, dst, folder))
+
+
+def _unlinking(process: Process, path: Any, *, dir_fd: int | None = None) -> FileCall | None:
+    return file_calls.on_name(Verb.REMOVES, absolute_path(process, path, dir_fd))
+
+
+@file_step(_renaming)
 def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
@@ -177,12 +196,14 @@ def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
         real.rename(old, new, **dir_fds)
 
 
+@file_step(_linking)
 def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
     with process.host.disk.renaming(new):
         real.link(absolute_path(process, src, dir_fds.get("src_dir_fd")), new, **dir_fds)
 
 
+@file_step(_linking)
 def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -> None:
     """Create a symbolic link. The target is unchanged, because it is relative to the link."""
     new = absolute_path(process, dst, dir_fds.get("dir_fd"))
@@ -191,6 +212,7 @@ def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -
 
 
 def _removing(call: Callable[[str], None]) -> Callable[..., None]:
+    @file_step(_unlinking)
     def remove(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
         name = absolute_path(process, path, dir_fd)
         with process.host.disk.renaming(name):

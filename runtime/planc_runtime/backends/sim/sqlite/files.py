@@ -5,10 +5,13 @@ from __future__ import annotations
 import ctypes
 import os
 
+from planc_runtime.backends.sim import file_calls
 from planc_runtime.backends.sim.file_descriptors import Descriptor
+from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sqlite.c_api import IOERR_READ, IOERR_SHORT_READ, OK
 from planc_runtime.backends.sim.sqlite.locks import Locks
+from planc_vocabulary.io_steps import Verb
 
 _locks: dict[str, Locks] = {}
 """The lock state of each open file, by path."""
@@ -39,6 +42,7 @@ class DatabaseFile:
             return IOERR_SHORT_READ
         return OK
 
+    @file_step(file_calls.writing_memory)
     def write(self, source: int, count: int, offset: int) -> None:
         """Write bytes from a C buffer. Raises OSError on a full disk."""
         if self.open:
@@ -46,6 +50,7 @@ class DatabaseFile:
             data = ctypes.string_at(source, count)
             self.descriptor.wrote(_pwrite(self.number, data, offset), data, offset)
 
+    @file_step(lambda self, size: file_calls.on_file(Verb.TRUNCATES, self.number))
     def truncate(self, size: int) -> None:
         if self.open:
             _ftruncate(self.number, size)

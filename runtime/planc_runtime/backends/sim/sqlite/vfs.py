@@ -10,11 +10,14 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
+from planc_runtime.backends.sim import file_calls
 from planc_runtime.backends.sim.file_descriptors import Descriptor, begin_sync, open_path
+from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.sqlite import c_api as c
 from planc_runtime.backends.sim.sqlite.files import DatabaseFile
+from planc_vocabulary.io_steps import Verb
 
 NAME = "planc"
 _READONLY, _READWRITE, _CREATE, _DELETE_ON_CLOSE, _EXCLUSIVE = 1, 2, 4, 8, 16
@@ -164,11 +167,21 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
 
 def _delete(_: Any, name: bytes, sync_folder: int) -> None:
     process, path = _process(), os.fsdecode(name)
-    disk = process.host.disk
-    with disk.renaming(path):
+    _unlink(process, path)
+    if sync_folder:
+        _sync_folder(process, os.path.dirname(path))
+
+
+@file_step(lambda process, path: file_calls.on_name(Verb.REMOVES, path))
+def _unlink(process: Process, path: str) -> None:
+    with process.host.disk.renaming(path):
         _real["unlink"](path)
-    if sync_folder and begin_sync(process):
-        disk.sync_folder(os.path.dirname(path))
+
+
+@file_step(lambda process, folder: file_calls.on_file(Verb.SYNCS, folder))
+def _sync_folder(process: Process, folder: str) -> None:
+    if begin_sync(process):
+        process.host.disk.sync_folder(folder)
 
 
 def _access(_: Any, name: bytes, flags: int, out: Any) -> None:

@@ -1,0 +1,40 @@
+"""Naming of a node's file calls by their paths on its disk."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
+from planc_vocabulary.io_steps import Verb
+
+_MAX_FILES = 64
+"""The number of files whose last writes are remembered."""
+
+
+class FileSteps:
+    """The namer for one node. `folders` are the resolved directories of its disk."""
+
+    def __init__(self, folders: Iterable[str]) -> None:
+        self._folders = tuple(folders)
+        self._written: dict[str, bytes] = {}
+
+    def name(self, path: str) -> str | None:
+        """Return a path relative to its directory of the disk, or None if it is elsewhere."""
+        for folder in self._folders:
+            if path == folder or path.startswith(f"{folder}/"):
+                return path[len(folder) + 1 :].removesuffix(" (deleted)") or "."
+        return None
+
+    def attempt(self, verb: Verb, paths: Sequence[str], data: bytes = b"") -> Attempt | None:
+        """Describe a call on absolute paths. Return None if it does not touch the disk."""
+        names = tuple(name for path in paths if (name := self.name(path)) is not None)
+        if not names:
+            return None
+        if verb in (Verb.SYNCS, Verb.RENAMES):
+            return Attempt(verb, names, self._written.get(paths[0], b""))
+        earlier = self._written.pop(paths[0], b"")
+        if verb is Verb.WRITES:
+            self._written[paths[0]] = (earlier + data)[-MAX_CONTENT:]
+            if len(self._written) > _MAX_FILES:
+                del self._written[next(iter(self._written))]
+        return Attempt(verb, names, data)

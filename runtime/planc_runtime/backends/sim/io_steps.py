@@ -1,0 +1,145 @@
+"""Interception of the I/O steps of simulated nodes, and holding a node in the middle of a callback.
+
+A held call waits as a blocking socket call does: a thread yields, and the event loop runs the rest
+of the simulation nested inside the call. If the node is killed meanwhile, the call never returns.
+"""
+
+from __future__ import annotations
+
+import errno
+import functools
+import os
+import sys
+from collections.abc import Callable
+from typing import TYPE_CHECKING, ParamSpec, TypeVar
+
+from planc_runtime.backend_support.io_steps.attempt import Attempt
+from planc_runtime.backend_support.io_steps.file_steps import FileSteps
+from planc_runtime.backends.sim.event_loop_waits import EventLoopWait
+from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.threads import SimThread
+from planc_runtime.interfaces.io_steps import BlindSpot, Unseen
+from planc_vocabulary.io_steps import Verb
+
+if TYPE_CHECKING:
+    from planc_runtime.backend_support.io_steps.holds import Hold
+    from planc_runtime.backend_support.io_steps.watch import StepWatch
+
+P = ParamSpec("P")
+T = TypeVar("T")
+FileCall = tuple[Verb, tuple[str, ...], bytes]
+"""The verb of a call, its absolute paths and its data."""
+
+
+def file_step(
+    describe: Callable[..., FileCall | None],
+) -> Callable[[Callable[P, T]], Callable[P, T]]:
+    """Make a function a step of the node that calls it. `describe` gets the same arguments."""
+
+    def decorate(function: Callable[P, T]) -> Callable[P, T]:
+        @functools.wraps(function)
+        def call(*args: P.args, **keywords: P.kwargs) -> T:
+            process = PROCESS.get()
+            if process is None or (steps := process.steps) is None or process.dead:
+                return function(*args, **keywords)
+            try:
+                found = describe(*args, **keywords)
+            except (OSError, TypeError, ValueError):
+                found = None  # The function itself raises the error that the program expects.
+            attempt = found and steps.files.attempt(*found)
+            return steps.make(attempt, functools.partial(function, *args, **keywords))
+
+        return call
+
+    return decorate
+
+
+class NodeSteps:
+    """The steps of one incarnation. It is a resource of the process, and so learns of its end."""
+
+    def __init__(self, process: Process, watch: StepWatch) -> None:
+        self.process = process
+        self.files = FileSteps([process.host.disk.root])
+        self.freezes = 0
+        """The number of calls after which the node is held."""
+        self._watch = watch
+        self._holds: list[Hold] = []
+        self._waiting: list[SimThread | EventLoopWait] = []
+        process.adopt(self)
+
+    def make(self, attempt: Attempt | None, execute: Callable[[], T]) -> T:
+        """Execute a call, and wait before and after it as long as triggers hold the node."""
+        if attempt is None:
+            return execute()
+        process, call = self.process, _Call(self)
+        self._wait_while(lambda: self.freezes > 0)
+        hold = self._watch.observe(process.name, attempt, process.now(), call)
+        if hold is None:
+            return execute()
+        self._holds.append(hold)
+        hold.begin()
+        self._wait_while(lambda: not call.may_proceed)
+        try:
+            if call.is_refused:
+                process.host.disk.counts["refused"] += 1
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+            return execute()
+        finally:
+            hold.executed(process.now())
+            self._wait_while(lambda: call.is_frozen)
+            self._holds.remove(hold)
+
+    def cannot_see(self, kind: Unseen, subject: str) -> None:
+        self._watch.cannot_see(BlindSpot(self.process.name, kind, subject))
+
+    def wake(self) -> None:
+        for waiter in self._waiting:
+            waiter.wake(self.process.loop.now)
+
+    def release(self) -> None:
+        for hold in self._holds:
+            hold.node_ended()
+
+    def _wait_while(self, is_held: Callable[[], bool]) -> None:
+        process, loop = self.process, self.process.loop
+        while is_held():
+            if process.dead:
+                raise ProcessGone
+            # While a node is imported, the active process is the scenario that starts it.
+            threads, active = process.threads, loop.active
+            waiter = threads.running or EventLoopWait(process, program_line(sys._getframe()))
+            self._waiting.append(waiter)
+            # An event loop that joins a held thread must let the simulation run too.
+            threads.network_waits += 1
+            try:
+                waiter.suspend(None)
+            finally:
+                threads.network_waits -= 1
+                self._waiting.remove(waiter)
+                if isinstance(waiter, EventLoopWait):
+                    loop.active = active
+
+
+class _Call:
+    """A `HeldCall`."""
+
+    def __init__(self, steps: NodeSteps) -> None:
+        self._steps = steps
+        self.may_proceed = self.is_refused = self.is_frozen = False
+
+    def proceed(self, *, refuse: bool, freeze: bool) -> None:
+        self.may_proceed, self.is_refused, self.is_frozen = True, refuse, freeze
+        self._steps.freezes += freeze
+        self._steps.wake()
+
+    def thaw(self) -> None:
+        self.is_frozen = False
+        self._steps.freezes -= 1
+        self._steps.wake()
+
+
+def cannot_see(process: Process, kind: Unseen, subject: str) -> None:
+    """Report a blind spot, if the scenario watches steps."""
+    if process.steps is not None:
+        process.steps.cannot_see(kind, subject)

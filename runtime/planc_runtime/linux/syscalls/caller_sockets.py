@@ -1,0 +1,36 @@
+"""Access to the socket of a thread that is blocked in an intercepted call."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import socket
+
+from planc_runtime.linux.syscalls.caller_state import signed
+from planc_runtime.linux.syscalls.seccomp import Call
+
+_PIDFD_OPEN, _PIDFD_GETFD = 434, 438
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+def duplicate_socket(call: Call, argument: int = 0) -> socket.socket | None:
+    """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
+    watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
+    if watched < 0:
+        return None
+    try:
+        descriptor = _libc.syscall(_PIDFD_GETFD, watched, signed(call.arguments[argument]), 0)
+    finally:
+        os.close(watched)
+    if descriptor < 0:
+        return None
+    try:
+        return socket.socket(fileno=descriptor)
+    except OSError:
+        os.close(descriptor)
+        raise
+
+
+def _process_of(thread: int) -> int:
+    with open(f"/proc/{thread}/status", "rb") as lines:
+        return next(int(line.split()[1]) for line in lines if line.startswith(b"Tgid:"))
