@@ -59,7 +59,7 @@ def check_workload_settings(
     names = [name for each in operations for name in each.parameters]
     has_ambiguous_names = any(implied_role(name) in (None, "key") for name in names)
     severity = Severity.ERROR if has_ambiguous_names else Severity.WARNING
-    if keys is not None and not any(map(_is_keyed, meanings)):
+    if keys is not None and not any(map(uses_keys, meanings)):
         problems.report(
             "unused-keys",
             keys,
@@ -68,7 +68,7 @@ def check_workload_settings(
             help=_key_hint(operations) if has_ambiguous_names else "remove the line",
             severity=severity,
         )
-    if values is not None and not any(map(_writes, meanings)):
+    if values is not None and not any(map(writes_values, meanings)):
         problems.report(
             "unused-values",
             values,
@@ -107,11 +107,11 @@ def _is_sent_twice(operation: m.Operation) -> bool:
     return sum(each.means == "parameter" for each in used) > 1
 
 
-def _writes(meaning: Meaning) -> bool:
+def writes_values(meaning: Meaning) -> bool:
     """Return whether the workload generates a value for an operation."""
     return meaning.verb == "txn" or not VALUES.isdisjoint(meaning.roles)
 
 
-def _is_keyed(meaning: Meaning) -> bool:
+def uses_keys(meaning: Meaning) -> bool:
     """Return whether the workload chooses a key for an operation."""
     return meaning.verb == "txn" or not {"key", "target", "old"}.isdisjoint(meaning.roles)

@@ -6,14 +6,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from planc import model as m
+from planc.analysis.operation_checks import uses_keys, writes_values
 from planc.hunt.syntax_node_helpers import declared_name, name
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute
-from planc_vocabulary.operation_semantics import infer_from_names, parse_meaning
+from planc_vocabulary.operation_semantics import (
+    GENERATED_ROLES,
+    Meaning,
+    infer_from_names,
+    parse_meaning,
+)
 
-_KEPT_SETTINGS = ("client", "timeout", "nodes")
+_COMMON_SETTINGS = ("client", "timeout", "nodes")
 _DEFAULT_KEYS = "10"
 
 
@@ -23,6 +29,8 @@ class SentOperation:
     verb: str
     workload: str
     cluster: str
+    key_name: str
+    uses_keys: bool
     settings: tuple[str, ...]
     """The lines of its workload that concern neither the amount of load nor the mix."""
     large_settings: tuple[str, ...]
@@ -60,31 +68,39 @@ def _of_workload(
 
     keys = next((each for each in node.body if isinstance(each, n.Keys)), None)
     count = text(keys.count) if keys else _DEFAULT_KEYS
-    # Each run begins with the first key, so an operation meets the data of the run before it.
-    in_turn = f"keys {count} sequential as {keys.name.id if keys and keys.name else own_name}"
-    kept = [each for each in node.body if _is_kept(each)]
-    sizes = (each.size for each in kept if isinstance(each, n.Values))
-    size = next((each for each in sizes if isinstance(each, n.Range)), None)
-    large = [
-        f"values size {text(size.high)}" if size and isinstance(each, n.Values) else text(each)
-        for each in kept
-    ]
+    key_name = keys.name.id if keys and keys.name else own_name
+    values = next((each for each in node.body if isinstance(each, n.Values)), None)
+    common = [text(each) for each in node.body if _is_common(each)]
     uses = () if file.path == plan.path else file.uses
     shares = dict(workload.mix)
     for operation in (each for each in client.operations if not shares or shares.get(each.name)):
         meaning = infer_from_names(operation.name, operation.parameters)
+        meaning = parse_meaning(operation.means) if operation.means else meaning
+        # Each run begins with the first key, so an operation meets the data of the run before it.
+        own = [f"keys {count} sequential as {key_name}"] if uses_keys(meaning) else []
+        usual = large = [text(values)] if values and _takes(values, meaning) else []
+        if usual and values and isinstance(values.size, n.Range):
+            large = [f"values size {text(values.size.high)}"]
         yield SentOperation(
             operation.name,
-            (parse_meaning(operation.means) if operation.means else meaning).verb,
+            meaning.verb,
             f"{alias}.{own_name}" if alias else own_name,
             text(node.cluster),
-            (*map(text, kept), in_turn),
-            (*large, in_turn),
+            key_name,
+            uses_keys(meaning),
+            (*common, *own, *usual),
+            (*common, *own, *large),
             tuple(each.file.path for each in uses if not each.node.alias),
         )
 
 
-def _is_kept(setting: n.Node) -> bool:
+def _is_common(setting: n.Node) -> bool:
     if isinstance(setting, n.Setting):
-        return setting.word in _KEPT_SETTINGS
-    return not isinstance(setting, n.Rate | n.Mix | n.Keys)
+        return setting.word in _COMMON_SETTINGS
+    return not isinstance(setting, n.Rate | n.Mix | n.Keys | n.Values)
+
+
+def _takes(values: n.Values, meaning: Meaning) -> bool:
+    if values.described is not None:
+        return not GENERATED_ROLES.isdisjoint(meaning.roles)
+    return writes_values(meaning)

@@ -38,7 +38,7 @@ class Trial:
     stop_at: n.Node | None = field(default=None, compare=False)
     """The only check of interest. A run on real servers ends as soon as it has failed."""
     script: FaultScript | None = None
-    """If it is set, it is printed in place of the schedule, which holds only the triggered fault."""
+    """If it is set, it is printed in place of the schedule, which holds only its fault."""
     alternatives: tuple[Trial, ...] = field(default=(), compare=False)
     """The same trial with other triggers for the same place."""
     exploration: Exploration | None = field(default=None, compare=False)

@@ -1,7 +1,7 @@
 """The scenarios of the points stage: the loop of trials, and one trial as a plan of its own.
 
-Both use the declarations of the user's plan, and add workloads that send one kind of operation. The
-statements of a single trial must do what `planc_runtime.engine.points.point_probe` does in the loop.
+Both use the declarations of the user's plan, and add workloads that send one kind of operation. A
+single trial must do what `planc_runtime.engine.points.point_probe` does in the loop.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
 from planc.hunt.fault_schedule import ScheduledFault, round_up_to_seconds
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.points.subjects import READS, Subject
+from planc.hunt.points.subjects import Subject
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.statement_filter import is_history_check
 from planc.hunt.syntax_node_helpers import name, names_in, words_in
@@ -33,6 +33,7 @@ from planc_runtime.results.failure_points import (
 )
 from planc_vocabulary.hunt_faults import DISK_ERRORS
 from planc_vocabulary.io_steps import Moment
+from planc_vocabulary.operation_verbs import READING_VERBS
 
 _SOME = 3
 """The operations before the one with the fault, and the reads after it."""
@@ -66,7 +67,7 @@ class Scripts:
         self._operation = self._workload("one", subject.operation, 1)
 
     def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
-        """Return the run that traces the subject if it is not known yet, and continues its trials."""
+        """Return the run that traces the subject unless it is known, and continues its trials."""
         subject, base = self._subject, self._base(())
         # The hunt limits the run itself.
         settings = (*base.settings, *self._parse("timeout 24h"))
@@ -162,32 +163,51 @@ class Scripts:
     def _checks(self) -> Iterator[n.Node]:
         base = self._subject.base
         for step in base.steps[base.target_index + 1 :]:
-            if not isinstance(step, Load) and self._applies(step := self._for_any_workload(step)):
-                yield step
+            if not isinstance(step, Load) and self._applies(step):
+                adapted = self._for_any_workload(step)
+                yield from (adapted,) if self._applies(adapted) else ()
 
     def _applies(self, step: n.Node) -> bool:
         """A measure depends on the load, and an action such as an upgrade cannot be repeated."""
-        return not any(isinstance(e, n.Measure | n.Fault) or e in self._omitted for e in walk(step))
+        return not any(
+            isinstance(e, n.Measure | n.Fault) or e in self._omitted or self._is_of_other_data(e)
+            for e in walk(step)
+        )
+
+    def _is_of_other_data(self, part: n.Node) -> bool:
+        if not isinstance(part, n.ExpectHistory) or part.workload is None:
+            return False
+        named = (e for e in self._subject.base.operations if e.workload == part.workload.id)
+        return not any(map(self._shares_data, named))
+
+    def _shares_data(self, operation: SentOperation) -> bool:
+        return operation.key_name in (
+            self._subject.operation.key_name,
+            self._subject.warm_up.key_name,
+        )
 
     def _for_any_workload(self, step: n.Node) -> n.Node:
-        """Remove `of WORKLOAD` from a selection of operations, because others send them here."""
-        selections = [e for e in walk(step) if isinstance(e, n.OperationSelection) and e.workload]
-        if not selections:
-            return step
+        """Remove `of WORKLOAD` from a check, because other workloads send the operations here.
+
+        The history of a workload with keys includes those others by itself.
+        """
         printer = SyntaxPrinter(self._sources)
-        text = printer.text(step)
-        for each in selections:
-            text = text.replace(written := printer.text(each), written.rpartition(" of ")[0])
-        return self._parse(text)[0]
+        text = original = printer.text(step)
+        for part in walk(step):
+            is_keyless = isinstance(part, n.ExpectHistory) and not self._subject.operation.uses_keys
+            workload = getattr(part, "workload", None)
+            if workload and (is_keyless or isinstance(part, n.OperationSelection)):
+                text = re.sub(rf"\s+of\s+{re.escape(workload.id)}\b", "", text)
+        return step if text == original else self._parse(text)[0]
 
     def _follow_up(self) -> Iterator[Step]:
         """Yield the loads from which a check of the history can tell what the fault has done."""
         subject = self._subject
         for each in subject.base.operations:
-            if each.verb in READS and each.verb != "watch":
+            if each.verb in READING_VERBS and each.verb != "watch" and self._shares_data(each):
                 yield self._workload("some", each, _SOME)
         # Another write would replace the value that may have been lost.
-        if subject.warm_up.verb not in ("write", *READS):
+        if subject.warm_up.verb not in ("write", *READING_VERBS):
             yield replace(self._warm_up)
 
     def _plan_waits_for(self, node: str) -> bool:
@@ -204,8 +224,8 @@ class Scripts:
         while identifier in base.declared_names:
             identifier += "_"
         lines = operation.large_settings if is_large else operation.settings
-        body = "\n".join([*lines, f"mix {operation.name} 100%", f"operations {count}"])
-        text = f"workload {identifier} on {operation.cluster} {{\n{body}\n}}"
+        body = "\n  ".join([*lines, f"mix {operation.name} 100%", f"operations {count}"])
+        text = f"workload {identifier} on {operation.cluster} {{\n  {body}\n}}"
         self._workloads.setdefault(identifier, self._file(text).declarations[0])
         return Load((name(identifier),), None, None, ())
 

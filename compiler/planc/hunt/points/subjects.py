@@ -10,8 +10,8 @@ from planc.hunt.fault_model import FaultModel
 from planc.hunt.opening import distinct_loads
 from planc.hunt.sent_operations import SentOperation
 from planc_vocabulary.hunt_faults import POINT_KINDS
+from planc_vocabulary.operation_verbs import READING_VERBS
 
-READS = frozenset({"read", "read_all", "contains", "watch"})
 _NEED_DATA = frozenset({"cas", "delete", "remove", "dequeue", "pop", "release", "renew"})
 
 
@@ -47,7 +47,7 @@ def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> 
         (node, _kinds(model, unsupported)) for model in base.fault_models for node in model.nodes
     )
     place = f" ({base.location})" if named else ""
-    writes = [each for each in base.operations if each.verb not in READS]
+    writes = [each for each in base.operations if each.verb not in READING_VERBS]
     stores = [each for each in writes if each.verb not in _NEED_DATA]
     for each in writes:
         is_ambiguous = sum(other.name == each.name for other in writes) > 1
