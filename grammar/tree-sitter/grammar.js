@@ -981,11 +981,52 @@ module.exports = grammar({
       $.option_for,
       $.option_every,
       $.option_port,
+      $._trigger,
     ),
 
     option_for: $ => seq('for', $._expr),
 
     option_port: $ => seq('on', 'port', $._port_id),
+
+    _trigger: $ => $.option_step,
+
+    option_step: $ => seq($._step_side, choice('it', $._target), $._step_verb, $.text, optional(seq('to', $.targets)), optional(seq('occurrence', $._count))),
+
+    _step_side: $ => choice(
+      $.step_before,
+      $.step_after,
+    ),
+
+    step_before: $ => 'before',
+
+    step_after: $ => 'after',
+
+    _step_verb: $ => choice(
+      $.step_sends,
+      $.step_answers,
+      $.step_creates,
+      $.step_writes,
+      $.step_syncs,
+      $.step_truncates,
+      $.step_renames,
+      $.step_removes,
+    ),
+
+    step_sends: $ => 'sends',
+
+    step_answers: $ => 'answers',
+
+    step_creates: $ => 'creates',
+
+    step_writes: $ => 'writes',
+
+    step_syncs: $ => 'syncs',
+
+    step_truncates: $ => 'truncates',
+
+    step_renames: $ => 'renames',
+
+    step_removes: $ => 'removes',
 
     _links: $ => choice(
       $.links_of,

@@ -155,6 +155,7 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Expr, let, var
 from planc_runtime.plan.fault_builders import (
+    at_step,
     bridge,
     corrupt,
     corrupt_messages,
@@ -295,6 +296,7 @@ __all__ = [
     "any_",
     "any_of",
     "appears",
+    "at_step",
     "availability",
     "availability_over_time",
     "base64",

@@ -34,6 +34,10 @@ def _type_constraints(item: object) -> Iterator[tuple[m.Expression, str]]:
             yield from ((each, "duration") for each in (item.duration, item.every) if each)
         case m.Links():
             yield from ((each, "nodes") for each in (item.a, item.b) if each)
+        case m.Trigger():
+            yield from ((each, "nodes") for each in (item.subject, item.peer) if each)
+            if item.occurrence is not None:
+                yield item.occurrence, "number"
         case m.RepeatEvery():
             yield item.every, "duration"
 

@@ -9,6 +9,7 @@ from planc.analysis.fault_parameter_inference import parameter_types
 from planc.analysis.scenario_dependencies import dependencies_of, has_sides, parts
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
+from planc.analysis.trigger_resolver import trigger
 from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
 from planc.diagnostics import did_you_mean
@@ -42,18 +43,19 @@ class FaultResolver:
         targets = tuple(resolve(target, scope) for target in node.targets)
         self.check_sides(node, targets)
         self.check_hooks(node, definition, targets)
-        pattern = node.pattern
+        pattern, links = node.pattern, self.links(node.links, scope) if node.links else None
         return m.FaultInjection(
             span=node.span,
             name=node.kind,
             targets=targets,
-            links=self.links(node.links, scope) if node.links else None,
+            links=links,
             amount=self.amount(node, definition, scope),
             pattern=self.resolver.text(pattern, scope, "the file pattern") if pattern else None,
             duration=self.duration(node, definition, scope),
             every=self.every(node, targets, scope),
             capability=None if definition.capability == "hooks" else definition.capability,
             port=self.port(node, definition),
+            trigger=trigger(self, node, links.a if links else targets[0], scope),
         )
 
     def port(self, node: n.Fault, definition: FaultDefinition) -> str | None:

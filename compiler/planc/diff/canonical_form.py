@@ -218,6 +218,10 @@ class Canonicalizer:
         targets = self.of(part.targets, env)
         return (*form, ordered(targets) if part.name == "partition" else targets)
 
+    def trigger(self, part: m.Trigger, env: Env) -> Form:
+        first = ("=", "number", 1)
+        return (*self.plain(part, env, "occurrence"), self.of(part.occurrence, env) or first)
+
     def links(self, part: m.Links, env: Env) -> Form:
         ends = (self.of(part.a, env), self.of(part.b, env))
         return ("Links", part.form, ordered(ends) if part.form == "between" else ends)
@@ -281,6 +285,7 @@ _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.For: Canonicalizer.loop,
     m.Together: Canonicalizer.together,
     m.FaultInjection: Canonicalizer.fault_statement,
+    m.Trigger: Canonicalizer.trigger,
     m.Links: Canonicalizer.links,
     m.FaultUse: Canonicalizer.fault_use,
     m.FaultDeclaration: Canonicalizer.fault,

@@ -59,6 +59,11 @@ def compare_faults(
         verdict = WEAKER if old.port is None else DIFFERENT
         differ.add(verdict, "target", "the port of the fault", old, new, scope)
         old = old.changed(port=new.port)
+    if not differ.same(old.trigger, new.trigger, scope):
+        # A fault at one step is neither milder nor harder than one at another step or at any time.
+        differ.add(DIFFERENT, "fault", "the step that triggers the fault", old, new, scope)
+        old = old.changed(trigger=None)
+        new = new.changed(trigger=None)
     if old.name != new.name:
         includes = (new.name, old.name) == ("lose_unsynced", "crash")
         caveat = (

@@ -150,6 +150,15 @@ class Actions:
     # --- faults -----------------------------------------------------------------------------------
 
     def inject(self, node: m.FaultInjection) -> Call:
+        if (step := node.trigger) is not None:
+            words = (Argument(Constant(each)) for each in (step.moment, step.verb))
+            return planc(
+                "at_step",
+                Argument(self.inject(node.changed(trigger=None))),
+                *words,
+                Argument(self.exprs.lower(step.label)),
+                *self.exprs.options(by=step.subject, to=step.peer, occurrence=step.occurrence),
+            )
         if node.port is not None:
             return planc("on_port", Constant(node.port), self.inject(node.changed(port=None)))
         arguments = self.fault_arguments(node)

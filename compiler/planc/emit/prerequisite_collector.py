@@ -9,6 +9,7 @@ import ast
 from planc import model as m
 from planc.vocabulary import MEASURES
 from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.scenario_needs import needs_among
 
 
@@ -17,8 +18,9 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
     found: dict[str, None] = {}
     for part in m.walk_scenario(plan, scenario):
         match part:
-            case m.FaultInjection(name=name, port=port):
+            case m.FaultInjection(name=name, port=port, trigger=trigger):
                 found |= dict.fromkeys((name, ON_PORT) if port else (name,))
+                found |= dict.fromkeys((AT_STEP,) if trigger else ())
             case m.Measure(name=name) if MEASURES[name].of_nodes:
                 found[MEASURES[name].identifier] = None
     return tuple(sorted(found))

@@ -51,7 +51,7 @@ PLANC = frozenset(
         "appears", "agrees", "operations_of",
         "near", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",
-        "for_good", "on_port", "succeeds", "answers", "fails", "times_out",
+        "for_good", "on_port", "at_step", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",
         "outside_faults", "before_faults", "after_heal", "between_marks", "scenario", "cases",
         "compose", "for_values", "library", "inject", "quantity", "sql", "param",

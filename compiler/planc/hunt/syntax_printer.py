@@ -146,6 +146,11 @@ class SyntaxPrinter:
         else:
             text = FAULTS[fault.kind].render(fill)
         text += f" on port {fault.port.id}" if fault.port is not None else ""
+        if (step := fault.trigger) is not None:
+            subject = "it" if step.subject is None else self.text(step.subject)
+            text += f" {step.moment} {subject} {step.verb} {self.text(step.label)}"
+            for keyword, part in (("to", step.peer), ("occurrence", step.occurrence)):
+                text += f" {keyword} {self.text(part)}" if part is not None else ""
         for keyword, option in (("for", fault.duration), ("every", fault.every)):
             text += f" {keyword} {self.text(option)}" if option is not None else ""
         return text

@@ -267,7 +267,7 @@ class _TimelineBuilder:
                 at.place or part,
                 at.block,
                 self.order,
-                at.now if at.block.part is not None else None,
+                at.now if at.block.part is not None and part.trigger is None else None,
                 number(part.duration),
                 at.certain,
                 at.at,

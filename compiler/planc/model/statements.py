@@ -11,6 +11,7 @@ from planc.model.calls import Call, Condition, PythonCall
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, Reference, Window
 from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.io_steps import AT_STEP
 
 
 class Bind(Item):
@@ -186,6 +187,18 @@ class Version(Item):
     name: Expression | None = None
 
 
+class Trigger(Item):
+    """The I/O step that a fault waits for. See `planc_vocabulary.io_steps` for the words."""
+
+    moment: str
+    verb: str
+    label: Expression
+    subject: Expression | None = None
+    """The nodes that make the step. None stands for `it`, the first target of the fault."""
+    peer: Expression | None = None
+    occurrence: Expression | None = None
+
+
 class FaultInjection(Item):
     """The injection of a built-in fault. `name` is its key in `FAULTS`."""
 
@@ -200,11 +213,14 @@ class FaultInjection(Item):
     capability: str | None = None
     port: str | None = None
     """The name or number of the only port that a link fault affects."""
+    trigger: Trigger | None = None
 
     @property
     def capabilities(self) -> tuple[str, ...]:
         """All capabilities that a backend needs for this injection."""
-        return tuple(filter(None, (self.capability, self.port and ON_PORT)))
+        return tuple(
+            filter(None, (self.capability, self.port and ON_PORT, self.trigger and AT_STEP))
+        )
 
     version: Version | None = None
     at_once: bool = False

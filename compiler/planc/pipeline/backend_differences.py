@@ -54,7 +54,7 @@ def _uses(
     for fault in faults:
         if fault.capability in _FILE_FAULTS:
             yield "disk", fault.span
-        if fault.capability in _FILTERED_FAULTS:
+        if fault.capability in _FILTERED_FAULTS or fault.trigger is not None:
             yield "privileges", fault.span
     for part in parts:
         if isinstance(part, m.Client) and part.over == "exec":

@@ -206,6 +206,10 @@ class _TimelineBuilder:
             return self.moment("step", part, now)
         if FAULTS[part.name].ends_itself:
             return self.moment("fault", part, now)
+        if part.trigger is not None:
+            # The step can come at any time from now on, and the scenario does not wait for it.
+            self.add("fault", part, now, None, self.source_text.of(part.span, 120))
+            return now
         length = self.number(part.duration)
         if length is not None:
             end = self.add("fault", part, now, now + length)

@@ -404,6 +404,18 @@ class Version(Node):
     name: Text | None = None
 
 
+class Trigger(Node):
+    """`before it sends "XADD" to redis occurrence 2`."""
+
+    moment: str
+    subject: Expr | None
+    """None stands for `it`."""
+    verb: str
+    label: Text
+    peer: Expr | None = None
+    occurrence: Expr | None = None
+
+
 class Fault(Node):
     """A built-in fault. `kind` is its key in `planc_vocabulary.faults.FAULTS`."""
 
@@ -421,6 +433,7 @@ class Fault(Node):
     version: Version | None = None
     at_once: bool = False
     port: Name | None = None
+    trigger: Trigger | None = None
 
 
 class FaultCall(Node):

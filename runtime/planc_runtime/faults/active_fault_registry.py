@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
 
 from planc_runtime.errors import CannotRun, PlancError
+from planc_runtime.faults.armed_faults import ArmedFaults
 from planc_runtime.faults.handle import PendingHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
+from planc_runtime.faults.uninterruptible import uninterruptible as uninterruptible
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import (
@@ -24,7 +25,6 @@ from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.faults import FAULTS
 
-T = TypeVar("T")
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""
 
@@ -74,6 +74,11 @@ class ActiveFaults:
     _emit: Callable[..., None]
     all: list[ActiveFault] = field(default_factory=list)
     """Every fault of the scenario so far, including those that have been healed."""
+    armed: ArmedFaults = field(init=False)
+    """The faults that wait for a step."""
+
+    def __post_init__(self) -> None:
+        self.armed = ArmedFaults(self._topology, self.miss)
 
     def enter(
         self,
@@ -209,10 +214,14 @@ class ActiveFaults:
             self._emit_phase(injected, "reach", found.proof)
 
     async def heal_all(self) -> None:
-        await self.heal_where(lambda _: True)
+        try:
+            await self.armed.disarm(self.armed.all)
+        finally:
+            await self.heal_where(lambda _: True)
 
     async def heal_at_once(self) -> None:
         """Heal all faults concurrently. Only those that restart the same nodes take turns."""
+        await self.armed.disarm(self.armed.all)
         groups: dict[object, list[ActiveFault]] = {}
         for each in self.all:
             key = frozenset(each.nodes) if each.kind in HEALED_BY_START else each
@@ -296,13 +305,3 @@ def weakest(statuses: Collection[InjectionStatus]) -> InjectionStatus:
         if InjectionStatus.INDETERMINATE in statuses
         else InjectionStatus.SKIPPED
     )
-
-
-async def uninterruptible(work: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine to completion, and defer any cancellation until it has finished."""
-    task = asyncio.ensure_future(work)
-    try:
-        return await asyncio.shield(task)
-    except asyncio.CancelledError:
-        await asyncio.wait([task])
-        raise

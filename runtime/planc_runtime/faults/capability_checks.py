@@ -13,12 +13,13 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
+from planc_vocabulary.io_steps import AT_STEP
 
 CAPABILITIES = {
     kind: definition.capability
     for kind, definition in FAULTS.items()
     if definition.capability != HOOKS
-} | {ON_PORT: ON_PORT}
+} | {ON_PORT: ON_PORT, AT_STEP: AT_STEP}
 """Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
 
 
@@ -37,7 +38,8 @@ def require(kind: str, world: World) -> None:
     capability = CAPABILITIES.get(kind)
     if capability is None or capability in world.capabilities:
         return
-    fault_name = "limit a fault to one port" if kind == ON_PORT else kind.replace("_", " ")
+    options = {ON_PORT: "limit a fault to one port", AT_STEP: "trigger a fault by a step"}
+    fault_name = options.get(kind, kind.replace("_", " "))
     reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,

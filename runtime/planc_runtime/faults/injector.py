@@ -20,6 +20,7 @@ from planc_runtime.faults.active_fault_registry import (
     ActiveFaults,
     uninterruptible,
 )
+from planc_runtime.faults.armed_faults import ArmedFault
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.hook_faults import has_no_undo
@@ -105,6 +106,7 @@ class FaultInjector:
         self._spawn = spawn
         self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
         self.injected: list[ActiveFault] = []
+        self.armed: list[ArmedFault] = []
         self.entries: list[Entry] = []
         """The statements that became due here. The block reports those that it cuts off."""
         self.durations: list[Entry] = []
@@ -197,9 +199,25 @@ class FaultInjector:
 
     async def heal_injected(self) -> None:
         """Heal the faults of this injector that are still active."""
-        await self._faults.heal_where(lambda injected: injected in self.injected)
+        try:
+            await self._faults.armed.disarm(self.armed)
+        finally:
+            await self._faults.heal_where(lambda injected: injected in self.injected)
+
+    async def finish_armed(self, start: int = 0) -> None:
+        """Wait for the steps and durations of the faults in `armed`, from an index on."""
+        if self.armed[start:]:
+            await self._faults.armed.finish(self.armed[start:])
 
     async def _together(self, actions: Sequence[Action]) -> None:
+        first_armed = len(self.armed)
+        # A trigger must not miss a step that another action of the group causes.
+        await self._run_in_sequence([each for each in actions if is_triggered(each)])
+        await self._concurrently([each for each in actions if not is_triggered(each)])
+        if self._spawn is None:
+            await self.finish_armed(first_armed)
+
+    async def _concurrently(self, actions: Sequence[Action]) -> None:
         try:
             async with asyncio.TaskGroup() as group:
                 for action in actions:
@@ -265,17 +283,21 @@ class FaultInjector:
         await self._loop(entry, values, body)
 
     async def _heal(self, action: Heal) -> None:
-        if action.target is None:
-            await self._faults.heal_all()
-        else:
+        armed, nodes = self._faults.armed, None
+        if action.target is not None:
             nodes = resolve_nodes(
                 action.target, self._context, self._topology, self._stream(action)
             )
-            await self._faults.heal_of(nodes)
+        ending = [each for each in armed.all if nodes is None or {*nodes} & {*each.targets}]
+        if ending and self._spawn is None:
+            await armed.wait_for_steps(ending)
+        await armed.disarm(ending)
+        await (self._faults.heal_all() if nodes is None else self._faults.heal_of(nodes))
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
         entry.progress = "it was waiting for its target"
+        await self._faults.armed.settle()
         try:
             targets = await resolve_targets(fault, self._context, self._topology, rng)
         except Missing as missing:
@@ -292,6 +314,10 @@ class FaultInjector:
         stated_duration = (
             None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
         )
+        if fault.trigger is not None:
+            await self._arm(fault, targets, stated_duration, rng)
+            pending.complete(entry)
+            return
         if _is_rolling(fault):
             rolling = self._rolling(fault, targets, stated_duration, rng, entry)
             await self._run_or_spawn(_with_location(fault, rolling))
@@ -306,6 +332,21 @@ class FaultInjector:
             await self._run_or_spawn(
                 _with_location(fault, self._heal_after(fault, injected, duration))
             )
+
+    async def _arm(
+        self, fault: Fault, targets: Targets, stated_duration: float | None, rng: Random
+    ) -> None:
+        async def inject() -> Callable[[], Awaitable[None]]:
+            injected = await self._inject(fault, targets, rng)
+            if (duration := _duration(fault, stated_duration)) is None:
+                return partial(asyncio.sleep, 0)
+            return partial(self._heal_after, fault, injected, duration)
+
+        try:
+            if armed := await self._faults.armed.arm(fault, targets, self._context, rng, inject):
+                self.armed.append(armed)
+        except Missing as missing:
+            self._faults.miss(fault, missing.message)
 
     async def _run_or_spawn(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -411,6 +452,13 @@ async def _with_location(action: Action, work: Coroutine[Any, Any, None]) -> Non
     except PlancError as error:
         error.location = error.location or action.location
         raise
+
+
+def is_triggered(action: Action) -> bool:
+    """Return whether an action only arms faults, and so takes no time."""
+    if isinstance(action, Sequence_):
+        return bool(action.actions) and all(map(is_triggered, action.actions))
+    return isinstance(action, Fault) and action.trigger is not None
 
 
 def _is_rolling(fault: Fault) -> bool:

@@ -10,10 +10,11 @@ import math
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.plan.actions import Action, Fault, Links
+from planc_runtime.plan.actions import Action, AtStep, Fault, Links
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import caller_location
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.io_steps import Moment, Verb
 
 
 def _on_nodes(kind: str, t: Expr, seconds: Any, every: Any = None, **params: Any) -> Action:
@@ -145,6 +146,25 @@ def on_port(port: str, fault: Action) -> Action:
     if not isinstance(fault, Fault) or FAULTS[fault.kind].category != "link":
         raise ValueError("only a fault of links can be limited to one port")
     return replace(fault, port=port)
+
+
+def at_step(
+    fault: Action,
+    moment: str,
+    verb: str,
+    label: Any,
+    *,
+    by: Expr | None = None,
+    to: Expr | None = None,
+    occurrence: Any = 1,
+) -> Action:
+    """Make a fault wait for an I/O step: `at_step(crash(api), "before", "sends", "XADD")`.
+
+    `by` are the nodes that make the step. The default is the first target of the fault.
+    """
+    if not isinstance(fault, Fault):
+        raise ValueError("only a built-in fault can wait for a step")
+    return replace(fault, trigger=AtStep(Moment(moment), Verb(verb), label, by, to, occurrence))
 
 
 def skew(t: Expr, by: Any, seconds: Any = None) -> Action:

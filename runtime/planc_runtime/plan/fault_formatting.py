@@ -20,6 +20,13 @@ def fault_text(fault: Fault) -> str:
     text = FAULTS[fault.kind].render(_values(fault))
     if fault.port is not None:
         text += f" on port {fault.port}"
+    if (step := fault.trigger) is not None:
+        subject = "it" if step.subject is None else describe(step.subject)
+        text += f" {step.moment} {subject} {step.verb} {describe(step.label)}"
+        text += "" if step.peer is None else f" to {describe(step.peer)}"
+        text += (
+            "" if describe(step.occurrence) == "1" else f" occurrence {describe(step.occurrence)}"
+        )
     if fault.seconds is not None:
         text += f" for {duration(fault.seconds)}"
     if fault.every is not None:

@@ -248,6 +248,9 @@ class StatementChecker:
                 and fault.name in _HOOKS_ONLY
             ):
                 require_hook(self.findings, nodes, fault.name, target.span)
+        for named in (fault.trigger.subject, fault.trigger.peer) if fault.trigger else ():
+            if named is not None:
+                require_nodes(self.findings, evaluator.value(named, names), named.span)
         if fault.name == "flap" and amount:
             duration = number(evaluator.value(fault.duration, names)) or self._length or 0
             return max(1, min(duration, self._length or duration) / amount)

@@ -6,10 +6,14 @@ from collections.abc import Callable
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.tree_builder.base import Children
+from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.calls import Calls
 from planc.vocabulary.faults import FAULTS
 from planc_vocabulary.faults import VERSION_CHANGES
+from planc_vocabulary.io_steps import Moment, Verb
+
+_TRIGGER = "before` or `after"
+"""The name of the option, as the message about a repeated one quotes it."""
 
 
 class Faults(Calls):
@@ -27,7 +31,13 @@ class Faults(Calls):
             duration,
             every,
             port=values.get("port"),
+            trigger=values.get(_TRIGGER),
         )
+
+    def option_step(self, span: Span, children: Children) -> Option:
+        moment, *subject, verb, label, peer, occurrence = children
+        trigger = n.Trigger(span, moment, next(iter(subject), None), verb, label, peer, occurrence)
+        return Option(_TRIGGER, span, trigger)
 
     def upgrade(self, span: Span, children: Children) -> n.Fault:
         target, *parts, name, at_once, every = children
@@ -82,6 +92,12 @@ def _fault(kind: str) -> Callable[..., n.Fault]:
     return build
 
 
+def _word(word: str) -> Callable[..., str]:
+    return lambda self, span, children: word
+
+
+for _step_word in (*Moment, *Verb):
+    setattr(Faults, f"step_{_step_word}", _word(_step_word.value))
 for _kind in FAULTS:
     if not hasattr(Faults, _kind) or _kind not in VERSION_CHANGES:
         setattr(Faults, _kind, _fault(_kind))

@@ -121,6 +121,7 @@ class ClusterNode:
         """The size of its log when the current incarnation started."""
         self.killed = False
         """True if planc has stopped or killed it."""
+        self._ends = 0
         self.held_down = False
         """True if a control prevents it from restarting."""
         self._status: Any = UNKNOWN
@@ -347,11 +348,13 @@ class ClusterNode:
         if self.external and self.starts and self.state not in (_RUNNING, NodeState.PAUSED):
             # Its orchestrator reports a start seconds after the program may have begun to serve.
             self._listener.emit("restarting", node=self.name)
+        ends = self._ends
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
             self.switch_address(self.placement.address)
         # Until now, an observer must see the previous incarnation as killed rather than crashed.
-        self.killed = False
+        # A triggered fault can also have killed the new one by now.
+        self.killed = self._ends != ends
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
             self.restarts.record_start(automatic=bool(reason))
@@ -397,6 +400,7 @@ class ClusterNode:
             evidence = installed(f"{self.name} had exited, and its automatic restart is cancelled")
         else:
             self.killed = True
+            self._ends += 1
             evidence = await end()
         self.emit_state(evidence.proof)
         return evidence

@@ -24,7 +24,7 @@ from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import uninterruptible
-from planc_runtime.faults.injector import FaultInjector, InjectorFactory
+from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action
@@ -170,7 +170,11 @@ class BlockRunner:
                     running.spawn(monitor.watch())
                 for begin, actions in block.planned:
                     entries = [running.injector.plan(action) for action in actions]
-                    running.spawn(running.at(begin, actions, entries))
+                    if begin == 0 and actions and all(map(is_triggered, actions)):
+                        # A trigger must not miss the first operation of the load.
+                        await running.at(begin, actions, entries)
+                    else:
+                        running.spawn(running.at(begin, actions, entries))
                 loads = [
                     group.create_task(
                         self._load_runner.drive_workload(
@@ -247,3 +251,4 @@ class BlockRunner:
         await running.planned_done(block.planned)
         if loads:
             await asyncio.wait(loads)
+        await running.injector.finish_armed()

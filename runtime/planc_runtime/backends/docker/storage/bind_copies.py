@@ -28,7 +28,9 @@ from planc_runtime.interfaces.container import Mount
 
 MAX_COPIED_FILES = 2000
 MAX_COPIED_BYTES = 128 << 20
-_DISK_FAULTS = frozenset({"fill_disk", "lose_unsynced", "flip_bits", "truncate", "delete"})
+_DISK_FAULTS = frozenset(
+    {"fill_disk", "lose_unsynced", "flip_bits", "truncate", "delete", "at_step"}
+)
 """These act on the files of this host, where an overlay is not mounted."""
 _KERNEL_TREES = ("/proc", "/sys", "/dev")
 """These cannot be copied, so they are mounted read-only."""

@@ -1,0 +1,64 @@
+"""Semantic analysis of the I/O step that triggers a fault: `before it sends "XADD" to redis`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.scope import Scope
+from planc.syntax import nodes as n
+from planc.vocabulary import FAULTS
+from planc_vocabulary.io_steps import Verb
+
+if TYPE_CHECKING:
+    from planc.analysis.fault_resolver import FaultResolver
+
+
+def trigger(
+    faults: FaultResolver, fault: n.Fault, first: m.Expression, scope: Scope
+) -> m.Trigger | None:
+    """Resolve the trigger of a fault, whose first target is `first`."""
+    node, resolver = fault.trigger, faults.resolver
+    if node is None:
+        return None
+    occurrence = node.occurrence and resolver.amount(
+        node.occurrence, scope, "number", "`occurrence`", least=1
+    )
+    resolved = m.Trigger(
+        span=node.span,
+        moment=node.moment,
+        verb=node.verb,
+        label=resolver.text(node.label, scope, "the label of a step"),
+        subject=node.subject and faults.nodes(node.subject, scope),
+        peer=node.peer and faults.end(node.peer, scope),
+        occurrence=occurrence,
+    )
+    if found := _problem(fault.kind, resolved, first):
+        faults.problems.report("impossible-trigger", node.span, found[0], help=found[1])
+    return resolved
+
+
+def _problem(kind: str, step: m.Trigger, first: m.Expression) -> tuple[str, str] | None:
+    """Return a message and a fix for a trigger that could never work as written."""
+    definition = FAULTS[kind]
+    if kind in ("start", "resume") or definition.category == "pod":
+        return f"`{definition.form}` cannot wait for a step", f"remove `{step.moment} ...`"
+    if _is_each(first):
+        message = "a triggered fault is injected once, so it cannot take one node after another"
+        return message, "remove `each of`, or write one fault per node"
+    if step.subject is None and isinstance(first, m.Reference) and first.means == "mock":
+        message = f"`it` is the mock `{first.name}`, and only nodes make steps"
+        return message, f'name the node: `{step.moment} NODE sends "POST /path" to {first.name}`'
+    if step.peer is not None and not Verb(step.verb).is_message:
+        return f"`{step.verb}` concerns a file, so it has no peer", "remove `to ...`"
+    if isinstance(step.label, m.Constant) and not str(step.label.value).strip():
+        return "the label of a step is empty", 'write "*" for any step'
+    count = step.occurrence and constant_folding.number_of(step.occurrence)
+    if count and count != int(count):
+        return "`occurrence` counts steps, so it must be a whole number", "write 1, 2, 3, ..."
+    return None
+
+
+def _is_each(target: m.Expression) -> bool:
+    return isinstance(target, m.Apply) and target.function == "each"
