@@ -97,6 +97,8 @@ class TrialResult:
     """Whether the runtime has found that a busy host may explain the result."""
     unsupported_fault: str = ""
     """The kind of fault because of which the backend has skipped the run."""
+    has_missed_fault: bool = False
+    """Whether a fault was not injected, as when the step of its trigger did not come."""
     folder: Path | None = field(default=None, compare=False)
     """The run's logs and history. The next run of the same worker replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
@@ -130,7 +132,8 @@ def read_trial_result(
         # A step such as a call has failed, so the checks after it were not evaluated.
         verdict = "inconclusive"
     elif verdict == "inconclusive" and only_idle_faults and _was_tested(summary):
-        verdict = "passed"
+        # A triggered fault is the whole point of its trial.
+        verdict = "passed" if trial.script is None else verdict
     reason = outcome.because
     if verdict == "inconclusive" and undecided:
         # The runtime would lead with the faults that were idle.
@@ -153,6 +156,7 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
+        has_missed_fault=ResultKind.FAULT_NOT_APPLIED in kinds,
     )
 
 

@@ -100,6 +100,8 @@ class Exploration(Record):
     """The checks that are inconclusive even without a fault, each with the reason."""
     aftermath: float = 0.0
     """The seconds from the response, or from a recovered node's readiness, to the last step."""
+    settling: float = 0.0
+    """The same for the operation, even if it only precedes a recovery."""
     batch: list[int] = Field(default_factory=list)
     """The trials whose faults have hit the cluster of the last run, in order."""
     is_verified: bool = False

@@ -109,7 +109,7 @@ class Scripts:
         if (after or kind != "cut") and not self._plan_waits_for(node):
             after += self._parse(f"eventually {bound} ready({node})")
         # The operations before must have made their last steps, or one of those would trigger it.
-        settle = 100 + round(3 * known.aftermath * 10) * 100
+        settle = 100 + round(3 * known.settling * 10) * 100
         settle = round_up_to_seconds(settle) if settle > 1000 else settle
         base = self._base(self._parse(f"wait {settle}ms"))
         is_claimed = kind in self._subject.model_of(node).tolerated.kinds

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.points.point_selection import Trace, own_steps
+from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, own_steps
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -36,7 +36,6 @@ from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.results.failure_points import DOWNTIME, Point, PointTrial
 from planc_vocabulary.hunt_faults import DISK_ERRORS
-from planc_vocabulary.io_steps import Verb
 
 _WINDOW = 1.2
 """Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
@@ -209,8 +208,7 @@ class PointProbe:
 
 
 def _of_subject(trace: Trace, subject: Subject) -> Trace:
-    """Keep only a recovering node's own steps, without its answers to probes and other nodes."""
     if (node := subject.recovering) is None:
         return trace
-    steps = [e for e in trace.steps if e.node == node.machine and e.verb is not Verb.ANSWERS]
+    steps = [e for e in trace.steps if is_part_of_start(e, node.machine)]
     return replace(trace, steps=steps)

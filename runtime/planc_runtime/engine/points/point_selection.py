@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from planc_runtime.interfaces.io_steps import IoStep, StepPattern
 from planc_runtime.results.failure_points import Point
+from planc_vocabulary.io_steps import Verb
 
 
 class _Identity(NamedTuple):
@@ -77,6 +78,11 @@ def select_points(
     )
     points = [point for _, point in sorted(found.values(), key=lambda each: each[0])]
     return Selection(points, background, max([0.0, *delays]))
+
+
+def is_part_of_start(step: IoStep | StepPattern, host: str) -> bool:
+    """A starting node's answers go to probes and to other nodes, whose steps they are."""
+    return step.node == host and step.verb is not Verb.ANSWERS
 
 
 def own_steps(trace: Trace, idle: Collection[StepPattern]) -> Iterator[tuple[_Identity, IoStep]]:

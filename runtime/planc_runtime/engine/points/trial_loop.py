@@ -16,7 +16,7 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.point_probe import PointProbe, Subject
-from planc_runtime.engine.points.point_selection import Trace, select_points
+from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
 from planc_runtime.engine.points.trial_planning import plan_trials
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.interpreter import Interpreter
@@ -79,7 +79,11 @@ class TrialLoop(Interpreter):
             state.undecided_checks = undecided
             if len(self._traces) == _TRACES:
                 self._plan()
-        while (trial := self._next_trial()) is not None:
+        for iteration in range(_TRIALS_PER_CLUSTER):
+            is_late = time.perf_counter() - self._started > state.assignment.seconds
+            trial = min(state.untried, key=lambda each: each.attempts, default=None)
+            if trial is None or (is_late and iteration):
+                break
             self._trial, self._is_quick = trial, not trial.is_patient
             trial.attempts += 1
             hit = len(state.batch)
@@ -92,13 +96,6 @@ class TrialLoop(Interpreter):
             yield 0
         state.is_verified = self._undecided() is not None
         state.write(self._path)
-
-    def _next_trial(self) -> PointTrial | None:
-        state = self._state
-        is_late = time.perf_counter() - self._started > state.assignment.seconds
-        if len(state.batch) >= _TRIALS_PER_CLUSTER or (is_late and state.batch):
-            return None
-        return min(state.untried, key=lambda each: each.attempts, default=None)
 
     def _undecided(self) -> dict[str, str] | None:
         """Return the iteration's inconclusive checks with their reasons, or None if one failed."""
@@ -116,8 +113,14 @@ class TrialLoop(Interpreter):
         if is_reached:
             trial.outcome = TrialOutcome.INCONCLUSIVE if doubts else TrialOutcome.PASSED
             trial.reason = doubts[0] if doubts else ""
-        elif trial.attempts >= _ATTEMPTS:
-            trial.outcome = TrialOutcome.NOT_REACHED
+        else:
+            siblings = [each for each in state.trials if each.point == trial.point]
+            misses = sum(e.attempts for e in siblings if e.outcome is TrialOutcome.NOT_TRIED)
+            has_come = any(each.outcome is TrialOutcome.PASSED for each in siblings)
+            if trial.attempts >= _ATTEMPTS or (misses >= _ATTEMPTS and not has_come):
+                for each in (trial,) if has_come else siblings:
+                    if each.outcome is TrialOutcome.NOT_TRIED:
+                        each.outcome = TrialOutcome.NOT_REACHED
         state.write(self._path)
 
     def _plan(self) -> None:
@@ -159,7 +162,9 @@ class TrialLoop(Interpreter):
     async def _explore(self, subject: Subject) -> AsyncIterator[Block]:
         yield Block(self._context)
         state, trial = self._state, self._trial
-        if subject.recovering:
+        if not state.is_traced and not self._traces:
+            await self._learn_idle_steps(subject)
+        elif subject.recovering:
             await self._probe.send(subject.operation)
         if not state.is_traced:
             await self._trace(subject)
@@ -171,16 +176,20 @@ class TrialLoop(Interpreter):
                     state.batch.append(next(i for i, e in enumerate(state.trials) if e is trial))
                     state.write(self._path)
 
+    async def _learn_idle_steps(self, subject: Subject) -> None:
+        self._idle = await self._probe.idle_steps()
+        if node := subject.recovering:
+            trace, _ = await self._probe.trace(replace(subject, recovering=None), self._idle, None)
+            self._state.settling = select_points([trace], self._idle, str).aftermath
+            self._idle = [each for each in self._idle if is_part_of_start(each, node.machine)]
+
     async def _trace(self, subject: Subject) -> None:
-        state, traces = self._state, self._traces
-        if not traces:
-            self._idle = await self._probe.idle_steps()
-        else:
-            state.aftermath = select_points(traces, self._idle, str).aftermath
-            await asyncio.sleep(self._settle)
+        state, traces, node = self._state, self._traces, subject.recovering
+        await asyncio.sleep(self._settle)
         trace, traced = await self._probe.trace(subject, self._idle, traces[0] if traces else None)
         traces.append(trace)
-        node = subject.recovering
+        if node is None:
+            state.settling = select_points(traces, self._idle, str).aftermath
         spots = [str(e) for e in traced.blind_spots if node is None or e.node == node.machine]
         spots += ["the steps that did not fit into a trace"] if traced.truncated else []
         state.blind_spots = list(dict.fromkeys([*state.blind_spots, *spots]))
@@ -188,7 +197,7 @@ class TrialLoop(Interpreter):
     @property
     def _settle(self) -> float:
         """The seconds in which the operations before have made their last steps."""
-        return _MIN_SETTLE + 2 * self._state.aftermath
+        return _MIN_SETTLE + 2 * self._state.settling
 
     # --- checks that end as soon as they hold -----------------------------------------------------
 
