@@ -26,6 +26,7 @@ _FAMILIES = {
     "start": (),
 }
 _EXCESS = "too many nodes down"
+_UNFLUSHED = "unsynced files of the start"
 
 
 @dataclass(frozen=True)
@@ -56,6 +57,8 @@ def families_in(statements: object) -> frozenset[str]:
 
 def families_of(trial: Trial, result: TrialResult) -> frozenset[str]:
     families = families_in(tuple(each.statements for each in trial.schedule))
+    if "power cut" in families and not trial.is_flushed:
+        families |= {_UNFLUSHED}
     return families | {_EXCESS} if result.excess_down else families
 
 

@@ -77,6 +77,9 @@ class _PlanPrinter:
         body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]
+        body += map(text, trial.script.at_start) if trial.script and trial.schedule else ()
+        flushed = base.fault_models if trial.is_flushed else ()
+        body += [f'exec "sync" on {each.cluster}' for each in flushed]
         loop_start = base.steps[base.target_index - 1] if trial.exploration else None
         for step in steps:
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []

@@ -5,6 +5,7 @@ and a seed.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
@@ -13,12 +14,12 @@ from planc_runtime.results.failure_points import Exploration
 from planc_vocabulary.simulator_versions import CURRENT
 
 
-@dataclass(frozen=True)
-class FaultScript:
+class FaultScript(NamedTuple):
     """The statements that inject a triggered fault, and those that bring its effects to light."""
 
-    during_load: tuple[n.Node, ...]
-    after_load: tuple[n.Node, ...]
+    at_start: tuple[n.Node, ...] = ()
+    during_load: tuple[n.Node, ...] = ()
+    after_load: tuple[n.Node, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,8 @@ class Trial:
     """The only check of interest. A run on real servers ends as soon as it has failed."""
     script: FaultScript | None = None
     """If it is set, it is printed in place of the schedule, which holds only its fault."""
+    is_flushed: bool = False
+    """Whether it begins by making all that the nodes wrote during their start durable."""
     alternatives: tuple[Trial, ...] = field(default=(), compare=False)
     """The same trial with other triggers for the same place."""
     exploration: Exploration | None = field(default=None, compare=False)

@@ -156,7 +156,7 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
-        has_missed_fault=ResultKind.FAULT_NOT_APPLIED in kinds,
+        has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons),
     )
 
 

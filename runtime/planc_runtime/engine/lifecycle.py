@@ -18,7 +18,6 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.startup.planted_bug_selection import check_plant
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -64,7 +63,6 @@ class Lifecycle:
     monitors: Monitors
     controls: Controller
     outcome: ScenarioOutcome
-    launcher: ClusterLauncher
     mocks: MockServers
     interpreter: Interpreter
     supervisor: RestartSupervisor
@@ -76,7 +74,7 @@ class Lifecycle:
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed = False
         try:
-            await self._set_up()
+            await self._set_up(parameters)
             await self._drive(parameters)
             completed = True
         except BaseException as error:
@@ -100,7 +98,7 @@ class Lifecycle:
                 await self._tear_down()
                 self.recorder.close()
 
-    async def _set_up(self) -> None:
+    async def _set_up(self, parameters: Mapping[str, Any]) -> None:
         """Start the mocks and then all clusters, unless the backend lacks a required fault."""
         self.recorder.emit(
             "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed
@@ -111,7 +109,7 @@ class Lifecycle:
                 require_hook(kind, self.topology.world, self.config.declaration)
         check_plant(self.config)
         await self.mocks.open()
-        await self.launcher.launch(self.config.declaration.clusters)
+        await self.interpreter.launch(parameters)
         self.monitors.start()
 
     async def _drive(self, parameters: Mapping[str, Any]) -> None:

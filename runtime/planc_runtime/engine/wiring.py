@@ -365,7 +365,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         monitors,
         controls,
         outcome,
-        launcher,
         mocks,
         interpreter,
         supervisor,

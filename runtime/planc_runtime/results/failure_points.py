@@ -80,6 +80,8 @@ class Assignment(Record):
     """The workload that precedes it."""
     recovering: str = ""
     """The node whose recovery after the operation is explored, instead of the operation."""
+    is_first_start: bool = False
+    """Whether to trace the first start of all nodes instead. Its trials need a cluster each."""
     faults: dict[str, list[str]]
     """The kinds of faults that each node may get."""
     seconds: float

@@ -79,6 +79,8 @@ class PointCoverage:
         covered = sum(outcomes[each] for each in _DECIDED)
         trials = plural(self.decided_trials, "trial")
         text = f"{self.name}: {covered} of {plural(len(self.points), 'point')}, {trials}"
+        if not self.points:
+            text = f"{self.name}: no steps were seen"
         if failed := self.count(TrialOutcome.FAILED):
             text += f", {failed} failed"
         gaps = "; ".join(self.gaps())

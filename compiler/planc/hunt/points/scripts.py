@@ -38,8 +38,6 @@ from planc_vocabulary.operation_verbs import READING_VERBS
 _SOME = 3
 """The operations before the one with the fault, and the reads after it."""
 _FOR = f"for {DOWNTIME * 1000:.0f}ms"
-_NOT_PLAIN = re.compile(r'["\\{}\x00-\x1f\x7f]+')
-"""A wildcard stands for these characters of a label, which a string would have to escape."""
 
 
 @dataclass(frozen=True)
@@ -76,6 +74,7 @@ class Scripts:
             workload=self._operation.workloads[0].id,
             warm_up=self._warm_up.workloads[0].id,
             recovering=subject.recovering,
+            is_first_start=subject.is_first_start,
             faults={node: list(kinds) for node, kinds in subject.faults},
             seconds=seconds,
         )
@@ -88,26 +87,31 @@ class Scripts:
         exploration.assignment = assignment.model_copy(update={"loop_line": max(loops)})
         return trial
 
-    def single(self, case: Case, known: Exploration, seed: int) -> Trial:
+    def single(
+        self, case: Case, known: Exploration, seed: int, *, is_flushed: bool = False
+    ) -> Trial:
         """Return a trial as a plan. Its alternatives name the same place in less specific ways."""
-        first, *others = (self._single(e, known, seed) for e in _namings(case, known.points))
+        trials = (self._single(each, known, seed) for each in _namings(case, known.points))
+        first, *others = (replace(each, is_flushed=is_flushed) for each in trials)
         return replace(first, alternatives=tuple(others))
 
     def _single(self, case: Case, known: Exploration, seed: int) -> Trial:
         kind, node = case.trial.kind, case.trial.target
         [fault] = self._parse(_fault_text(case))
-        during, after = (
-            ((), [*self._recovery(fault)]) if self._subject.recovering else ((fault,), [])
-        )
         bound = f"within {self._subject.model_of(node).recovery_seconds:g}s"
+        ready = f"eventually {bound} ready({node})"
+        restart = f"together {{\n{_fault_text(case)}\nstart {node}\n}}"
+        at_start = self._parse(f"{restart}\n{ready}") if self._subject.is_first_start else ()
+        after = [*self._parse(f"crash {node}\n{restart}")] if self._subject.recovering else []
+        during = () if at_start or after else (fault,)
         if case.restarts_again or kind in DISK_ERRORS:
-            wait = "" if kind in DISK_ERRORS else f"wait until ready({node}) {bound}\n"
+            wait = "" if kind in DISK_ERRORS or at_start else f"wait until ready({node}) {bound}\n"
             after += self._parse(
                 f"{wait}run {self._warm_up.workloads[0].id}\n"
                 f"when {node}.running {{\ncrash {node} {_FOR}\n}} else {{\nstart {node}\n}}"
             )
         if (after or kind != "cut") and not self._plan_waits_for(node):
-            after += self._parse(f"eventually {bound} ready({node})")
+            after += self._parse(ready)
         # The operations before must have made their last steps, or one of those would trigger it.
         settle = 100 + round(3 * known.settling * 10) * 100
         settle = round_up_to_seconds(settle) if settle > 1000 else settle
@@ -116,13 +120,9 @@ class Scripts:
         return replace(
             self._trial(base, seed),
             schedule=(ScheduledFault(0, 0, (fault,)),),
-            script=FaultScript(during, tuple(after)),
+            script=FaultScript(at_start, during, tuple(after)),
             extra_kind="" if is_claimed else kind,
         )
-
-    def _recovery(self, fault: n.Node) -> tuple[n.Node, ...]:
-        node, text = self._subject.recovering, SyntaxPrinter(self._sources).text(fault)
-        return self._parse(f"crash {node}\ntogether {{\n{text}\nstart {node}\n}}")
 
     def _trial(self, base: BaseScenario, seed: int) -> Trial:
         original = self._subject.base
@@ -257,10 +257,10 @@ def _is_readiness(step: n.Node) -> bool:
 def _fault_text(case: Case) -> str:
     point, trial = case.point, case.trial
     words = [
-        FAULTS[trial.kind].render(lambda _: trial.target),
+        FAULTS[trial.kind].render(lambda slot: trial.target if slot == "nodes" else ""),
         f"{trial.moment} {'it' if point.node == trial.target else point.node} {point.verb}",
-        f'"{_NOT_PLAIN.sub("*", point.label)}"',
-        f"to {point.peer}" if point.peer else "",
+        f'"{point.label}"',
+        f"to {point.peer.removeprefix('mock-')}" if point.peer else "",
         f"occurrence {point.occurrence}" if point.occurrence > 1 else "",
         _FOR if FAULTS[trial.kind].lasts else "",
     ]

@@ -39,6 +39,8 @@ class Job:
     random: Random
     omitted: list[n.Node] = field(default_factory=list)
     has_needed_patience: bool = False
+    is_flushed: bool = False
+    """Set when a file that start-up leaves unsynced has failed a power cut. It would fail all."""
 
 
 class PointsStage:
@@ -58,9 +60,12 @@ class PointsStage:
         self._waiting = [
             Job(each, PointCoverage(each.name), Random(f"{seed}/{each.name}")) for each in subjects
         ]
+        for job in [each for each in self._waiting if _starts_in_scenario(each.subject)]:
+            job.coverage.obstacle = "its scenario declares a cluster, which starts later"
+        self.coverage = [each.coverage for each in self._waiting]
+        self._waiting = [e for e in self._waiting if not _starts_in_scenario(e.subject)]
         self._active: list[Job] = []
         self._lock = threading.Lock()
-        self.coverage = [each.coverage for each in self._waiting]
 
     def give_up(self, obstacle: str) -> None:
         while self._waiting:
@@ -96,7 +101,10 @@ class PointsStage:
 
     def _explore(self, job: Job, seconds: float) -> tuple[bool, Failure | None]:
         coverage, scripts = job.coverage, Scripts(job.subject, self._planted_bug, job.omitted)
-        result = self._run(scripts.loop(coverage.exploration, seconds, _seed(job)))
+        if job.subject.is_first_start and coverage.exploration and coverage.is_traced:
+            return self._try_alone(job, scripts, coverage.exploration)
+        loop = scripts.loop(coverage.exploration, seconds, _seed(job))
+        result = self._run(replace(loop, is_flushed=job.is_flushed))
         known = coverage.exploration = result.exploration or coverage.exploration
         if result.verdict in UNFINISHED or result.is_aborted:
             return False, None
@@ -108,6 +116,35 @@ class PointsStage:
         if not known.batch:
             return self._omit_failed_check(job, result), None
         failure = self._confirm(job, scripts, known, result)
+        return bool(known.untried), failure
+
+    def _try_alone(
+        self, job: Job, scripts: Scripts, known: Exploration
+    ) -> tuple[bool, Failure | None]:
+        """Run the next trial as a plan of its own, because a cluster has only one first start."""
+        attempt, failure = known.untried[0], None
+        case = Case(known.points[attempt.point], attempt, restarts_again=True)
+        trial = scripts.single(case, known, _seed(job))
+        assert trial.script is not None
+        result = self._run(trial)
+        if result.violations and not result.has_missed_fault:
+            plain = self._run(replace(trial, script=trial.script._replace(at_start=())))
+            if plain.violations:
+                job.coverage.obstacle = f"after a plain crash, {_describe(plain)}"
+                return False, None
+            if (repeated := self._run(trial)).violations:
+                _record_failure(attempt, known, repeated)
+                failure = trial, repeated
+        if result.verdict in UNFINISHED:
+            return False, None
+        if result.has_missed_fault:
+            for each in (each for each in known.untried if each.point == attempt.point):
+                each.outcome = TrialOutcome.NOT_REACHED
+        elif result.verdict == "passed":
+            attempt.outcome = TrialOutcome.PASSED
+        elif failure is None:
+            attempt.outcome, attempt.reason = TrialOutcome.INCONCLUSIVE, _describe(result)
+            self._unresolved.add("unconfirmed", trial, attempt.reason, result.folder)
         return bool(known.untried), failure
 
     def _omit_failed_check(self, job: Job, result: TrialResult) -> bool:
@@ -135,12 +172,14 @@ class PointsStage:
         last.outcome = TrialOutcome.INCONCLUSIVE
         why = "but not on a new cluster"
         for case in _suspects(batch, known):
-            trials.append(scripts.single(case, known, _seed(job)))
+            trials.append(scripts.single(case, known, _seed(job), is_flushed=job.is_flushed))
             repeated = self._run(trials[-1])
-            if repeated.violations:
+            if repeated.violations and not repeated.has_missed_fault:
                 last.outcome = TrialOutcome.NOT_TRIED
-                case.trial.outcome, case.trial.reason = TrialOutcome.FAILED, _describe(repeated)
-                _skip_similar(case.trial, known)
+                _record_failure(case.trial, known, repeated)
+                if case.trial.kind == "lose_unsynced" and not job.is_flushed:
+                    flushed = self._run(replace(trials[-1], is_flushed=True))
+                    job.is_flushed = flushed.verdict == "passed"
                 return trials[-1], repeated
             if repeated.verdict in UNFINISHED:
                 why = f"and {HUNT_ENDED}"
@@ -174,8 +213,9 @@ def _repeat_patiently(trials: Sequence[PointTrial]) -> None:
         each.outcome, each.attempts, each.is_patient = TrialOutcome.NOT_TRIED, 0, True
 
 
-def _skip_similar(failed: PointTrial, known: Exploration) -> None:
-    """Each failure costs two clusters, so skip the trials that could add little to this one."""
+def _record_failure(failed: PointTrial, known: Exploration, result: TrialResult) -> None:
+    """Each failure costs two clusters, so also skip the trials that could add little to it."""
+    failed.outcome, failed.reason = TrialOutcome.FAILED, _describe(result)
     alike = [e for e in known.trials if (e.kind, e.target) == (failed.kind, failed.target)]
     is_enough = sum(each.outcome is TrialOutcome.FAILED for each in alike) >= _MAX_FAILURES
     for each in known.untried:
@@ -185,6 +225,10 @@ def _skip_similar(failed: PointTrial, known: Exploration) -> None:
         elif is_enough and any(each is other for other in alike):
             each.outcome = TrialOutcome.SKIPPED
             each.reason = f"the same fault has failed at {_MAX_FAILURES} other points"
+
+
+def _starts_in_scenario(subject: Subject) -> bool:
+    return subject.is_first_start and any(isinstance(e, n.Cluster) for e in subject.base.settings)
 
 
 def _seed(job: Job) -> int:

@@ -26,6 +26,8 @@ class Subject:
     """The kinds of faults for each node."""
     recovering: str = ""
     """The node whose recovery after the operation is explored, instead of the operation."""
+    is_first_start: bool = False
+    """Whether the first start of all nodes is explored instead."""
 
     def model_of(self, node: str) -> FaultModel:
         return next(each for each in self.base.fault_models if node in each.nodes)
@@ -36,10 +38,10 @@ class Subject:
 
 
 def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[Subject]:
-    """Return the operations of all base scenarios, followed by the recoveries."""
+    """Return the operations of all base scenarios, then the recoveries, then the first starts."""
     loads = distinct_loads([each for each in bases if each.operations])
     subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
-    return sorted(subjects, key=lambda each: bool(each.recovering))
+    return sorted(subjects, key=lambda each: (each.is_first_start, bool(each.recovering)))
 
 
 def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> Iterator[Subject]:
@@ -59,6 +61,8 @@ def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> 
     for node in (model.nodes[0] for model in base.fault_models if model.nodes):
         if "crash" in dict(faults)[node]:
             yield Subject(f"recovery of {node}{place}", base, first, first, faults, node)
+    if any("crash" in kinds for _, kinds in faults):
+        yield Subject(f"start-up{place}", base, first, first, faults, is_first_start=True)
 
 
 def _kinds(model: FaultModel, unsupported: Collection[str]) -> tuple[str, ...]:

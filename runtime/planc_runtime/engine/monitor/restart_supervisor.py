@@ -13,6 +13,7 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.interfaces.node import NodeState
 
 _RETRY = 0.1
+_LONGEST_DOWNTIME = 60.0
 
 
 class RestartSupervisor:
@@ -44,6 +45,14 @@ class RestartSupervisor:
             if node in self.errors:
                 raise CannotRun(self.errors[node])
             await self._restarted.wait()
+
+    async def is_started_again(self, node: ClusterNode, incarnation: int) -> bool:
+        """Wait until the end of a fault starts a node, and return whether that happened."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(_LONGEST_DOWNTIME):
+                while node.starts == incarnation:
+                    await self._restarted.wait()
+        return node.starts != incarnation
 
     async def close(self, nodes: Sequence[ClusterNode]) -> None:
         self._closed = True

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Collection
+import math
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -41,6 +42,7 @@ _WINDOW = 1.2
 """Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
 and flushers run once a second."""
 _LONGEST_TRACE = 10.0
+_START_TIMEOUT = 2.0
 _QUIET, _POLL = 0.1, 0.02
 
 
@@ -106,6 +108,33 @@ class PointProbe:
                     return trace, traced
                 await asyncio.sleep(_POLL)
 
+    async def trace_first_start(
+        self, launch: Callable[[Callable[[], Awaitable[None]]], Awaitable[None]]
+    ) -> tuple[Trace, TracedSteps]:
+        """Trace all nodes. `launch` starts them, after it has called its argument."""
+        async with contextlib.AsyncExitStack() as stack:
+            recordings: list[StepTrace] = []
+
+            async def begin() -> None:
+                recordings.append(await stack.enter_async_context(self._tracing("")))
+
+            await launch(begin)
+            launched = self.context.now()
+            await asyncio.sleep(_WINDOW)
+            traced = await recordings[0].read()
+        # Nothing repeats the steps of `after ready`, so a crash in them tests no service.
+        has_setup = any(
+            each.service.after_ready or (each.declaration and each.declaration.after_ready)
+            for each in self.topology.nodes()
+        )
+        ends = self.waiter.first_ready if has_setup else {}
+        steps = [
+            each
+            for each in traced.steps
+            if is_part_of_start(each, each.node) and each.time <= ends.get(each.node, math.inf)
+        ]
+        return Trace(steps, 0.0, launched), traced
+
     @contextlib.asynccontextmanager
     async def _tracing(self, marker: str) -> AsyncIterator[StepTrace]:
         trace = await self._world.trace_steps(marker)
@@ -139,6 +168,9 @@ class PointProbe:
             is_reached = await self._reaches(armed, subject, work, patience)
             yield is_reached
             if is_reached:
+                if subject.recovering:
+                    # A program can make its first step before its backend has reported the start.
+                    await asyncio.wait([work], timeout=_START_TIMEOUT)
                 await self._inject(trial.kind, target)
             await armed.release(refuse=is_reached and trial.kind == "fill_disk")
             await asyncio.sleep(DOWNTIME)

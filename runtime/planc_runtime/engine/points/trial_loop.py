@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.point_probe import PointProbe, Subject
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
@@ -26,7 +28,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.windows import Window
-from planc_runtime.interfaces.io_steps import StepPattern, WatchesSteps
+from planc_runtime.interfaces.io_steps import StepPattern, TracedSteps, WatchesSteps
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.location import caller_location
@@ -59,14 +61,24 @@ class TrialLoop(Interpreter):
         # A small number would occur in every message, and could not mark the operation's steps.
         probe.oplog.values.following = max(probe.oplog.values.following, FIRST_ID)
 
+    async def launch(self, parameters: Mapping[str, Any]) -> None:
+        world = self._probe.topology.world
+        if not isinstance(world, WatchesSteps) or AT_STEP not in world.capabilities:
+            raise NotSupported(world.name, "trace the steps of nodes")
+        if not self._state.assignment.is_first_start:
+            return await super().launch(parameters)
+        launch = partial(self._launcher.launch, self._config.declaration.clusters)
+        trace, traced = await self._probe.trace_first_start(launch)
+        self._traces.append(trace)
+        self._note_blind_spots(traced, None)
+        self._idle = [e for e in await self._probe.idle_steps() if is_part_of_start(e, e.node)]
+        return self._plan()
+
     # --- the loop ---------------------------------------------------------------------------------
 
     def times(self, n: Any) -> Iterator[int]:
         if self._config.line(caller_location()).number != self._state.assignment.loop_line:
             return iter(range(int(number(n, self._context.scope()))))
-        world = self._probe.topology.world
-        if not isinstance(world, WatchesSteps) or AT_STEP not in world.capabilities:
-            raise NotSupported(world.name, "trace the steps of nodes")
         return self._iterations()
 
     def _iterations(self) -> Iterator[int]:
@@ -79,7 +91,7 @@ class TrialLoop(Interpreter):
             state.undecided_checks = undecided
             if len(self._traces) == _TRACES:
                 self._plan()
-        for iteration in range(_TRIALS_PER_CLUSTER):
+        for iteration in range(0 if state.assignment.is_first_start else _TRIALS_PER_CLUSTER):
             is_late = time.perf_counter() - self._started > state.assignment.seconds
             trial = min(state.untried, key=lambda each: each.attempts, default=None)
             if trial is None or (is_late and iteration):
@@ -129,8 +141,8 @@ class TrialLoop(Interpreter):
         names = {node.machine: name for name in faults if (node := probe.node(name))}
         selection = select_points(self._traces, self._idle, lambda host: names.get(host, host))
         state.points, state.background, state.aftermath = selection
-        is_recovery = bool(state.assignment.recovering)
-        state.trials = plan_trials(state.points, faults, is_recovery=is_recovery)
+        is_start = bool(state.assignment.recovering) or state.assignment.is_first_start
+        state.trials = plan_trials(state.points, faults, is_start=is_start)
         state.is_traced = True
         state.write(self._path)
 
@@ -190,6 +202,10 @@ class TrialLoop(Interpreter):
         traces.append(trace)
         if node is None:
             state.settling = select_points(traces, self._idle, str).aftermath
+        self._note_blind_spots(traced, node)
+
+    def _note_blind_spots(self, traced: TracedSteps, node: ClusterNode | None) -> None:
+        state = self._state
         spots = [str(e) for e in traced.blind_spots if node is None or e.node == node.machine]
         spots += ["the steps that did not fit into a trace"] if traced.truncated else []
         state.blind_spots = list(dict.fromkeys([*state.blind_spots, *spots]))

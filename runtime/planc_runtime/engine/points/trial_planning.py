@@ -14,7 +14,7 @@ _ORDER = ("crash", "cut", "lose_unsynced", "fill_disk", "fail_fsync")
 
 
 def plan_trials(
-    points: Sequence[Point], faults: Mapping[str, Collection[str]], *, is_recovery: bool
+    points: Sequence[Point], faults: Mapping[str, Collection[str]], *, is_start: bool
 ) -> list[PointTrial]:
     """Return the trials that `faults` allows for each node, the most promising first.
 
@@ -26,7 +26,7 @@ def plan_trials(
         each
         for each in _trials(points, faults)
         if each.kind in faults.get(each.target, ())
-        and (not is_recovery or each.kind in ("crash", "lose_unsynced"))
+        and (not is_start or each.kind in ("crash", "lose_unsynced"))
     ]
 
     def rank(trial: PointTrial) -> tuple[bool, bool, int]:

@@ -5,7 +5,7 @@ Clusters start concurrently, except that a cluster waits for its dependencies.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.controls.controller import Controller
@@ -45,7 +45,9 @@ class ClusterLauncher:
     group_names: GroupNames
     earlier_data: EarlierDataReader
 
-    async def launch(self, clusters: Sequence[Cluster]) -> None:
+    async def launch(
+        self, clusters: Sequence[Cluster], before_start: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
         """Start clusters concurrently. Raises CannotRun or NotSupported."""
         world, placed = self.topology.world, self.topology.clusters
         depends = dependencies_of(clusters)
@@ -61,6 +63,8 @@ class ClusterLauncher:
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder
             )
+        if before_start is not None:
+            await before_start()
         with self.controls.setup(), self.waiter.reporting_slow_start(nodes):
             await run_concurrently(
                 self.cluster_starter.start_cluster(cluster, depends[cluster.name])

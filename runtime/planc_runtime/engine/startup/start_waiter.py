@@ -36,6 +36,8 @@ class StartWaiter:
     _starting: set[ClusterNode] = field(default_factory=set)
     _progress: float = 0.0
     """The last time at which a node began to start or became ready."""
+    first_ready: dict[str, float] = field(default_factory=dict)
+    """The time at which each host was first ready."""
 
     @contextmanager
     def reporting_slow_start(self, nodes: Sequence[ClusterNode]) -> Iterator[None]:
@@ -65,6 +67,7 @@ class StartWaiter:
                 await self._wait_completed(node, node.service.job.within)
             else:
                 await self._wait_for_probe(node)
+            self.first_ready.setdefault(node.machine, self.context.now())
         finally:
             self._starting.discard(node)
             self._progress = self.context.now()
@@ -120,7 +123,10 @@ class StartWaiter:
             try:
                 return await self.readiness.wait_ready(node)
             except CannotRun:
-                if not node.restarting and node.starts == incarnation:
+                if not (node.restarting or node.killed) and node.starts == incarnation:
+                    raise
+                # A triggered fault has ended it, and is going to start it again.
+                if node.killed and not await self.supervisor.is_started_again(node, incarnation):
                     raise
             await self._wait_for_restart(node)
 

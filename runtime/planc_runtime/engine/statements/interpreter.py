@@ -19,12 +19,14 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.statements.first_start import faults_at_first_start
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
+from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan import declaration_builders
@@ -46,6 +48,8 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
+
+NODES_START = "the nodes start after the fault"
 
 
 class Interpreter:
@@ -82,6 +86,27 @@ class Interpreter:
         self._aborts = aborts
         self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
         self._injector = self._injectors()
+        self._has_run_first_statement = False
+
+    async def launch(self, parameters: Mapping[str, Any]) -> None:
+        """Start the scenario's clusters, under the faults that it arms for their first start."""
+        declaration = self._config.declaration
+        faults = await faults_at_first_start(declaration, parameters)
+
+        async def arm() -> None:
+            for fault in faults:
+                await self._injector.perform(fault)
+
+        try:
+            await self._launcher.launch(declaration.clusters, arm)
+        except CannotRun as error:
+            if not any(each.has_fired for each in self._injector.armed):
+                raise
+            verdict = Verdict(Result.FAILED, error.message, evidence=error.help.splitlines())
+            self._recorder.record_expectation(None, NODES_START, verdict, Concern.LIVENESS)
+            raise StepFailed(error.message) from None
+        await self._injector.finish_armed()
+        self._has_run_first_statement = bool(faults)
 
     async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
@@ -108,6 +133,9 @@ class Interpreter:
         return self._blocks.block((), seconds, None)
 
     async def do(self, action: Action) -> None:
+        if self._has_run_first_statement:
+            self._has_run_first_statement = False
+            return
         self._recorder.emit_step(action.location or caller_location(), action.describe())
         await self._injector.perform(action)
 
