@@ -170,7 +170,9 @@ class HostFaultInjector:
         if self._syncs is not None:
             self._syncs.end()
         if self._steps is not None:
-            self._selector.unregister(self._steps)
+            # A node supervisor has closed its selector by now.
+            with contextlib.suppress(KeyError):
+                self._selector.unregister(self._steps)
             self._steps.close()
         for journal in self._journals:
             journal.save()

@@ -6,6 +6,7 @@ import asyncio
 import errno
 
 from planc_runtime.interfaces.backend import HasLinks
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.io_steps import (
     ArmedTrigger,
@@ -77,8 +78,9 @@ class TestSteps:
                 cluster.is_unresponsive("n1", "write state new", within=60)
             )
             await armed.reached()
-            await cluster.node("n1").kill()
+            killed = await cluster.node("n1").kill()
             await armed.release()
+            assert killed.hold is InjectionStatus.INSTALLED, killed.proof
             assert await silent
             assert cluster.node("n1").files.read("state") == left, (moment, verb)
             await cluster.restart("n1")
