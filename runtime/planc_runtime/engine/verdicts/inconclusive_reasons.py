@@ -22,6 +22,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
@@ -128,10 +129,22 @@ class InconclusiveReasons:
             if not operations:
                 text = f"the workload {name} attempted no operation"
                 yield Reason(kind=ResultKind.WORKLOAD_IDLE, text=text)
-            elif all(o.reply_class in UNANSWERED for o in operations):
+            elif all(o.reply_class in UNANSWERED and not self._met_trigger(o) for o in operations):
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
                 text = f"no operation of the workload {name} ever reached the system: {errors}"
                 yield Reason(kind=ResultKind.WORKLOAD_UNANSWERED, text=text)
+
+    def _triggered(self) -> list[FaultSummary]:
+        return [
+            each.record
+            for each in self.faults.all
+            if isinstance(each.statement, Fault) and each.statement.trigger is not None
+            if each.record.hold is InjectionStatus.INSTALLED
+        ]
+
+    def _met_trigger(self, operation: Operation) -> bool:
+        """Return whether a step triggered a fault while an operation was in flight."""
+        return any(_overlaps(operation, each.start, each.start) for each in self._triggered())
 
     def _missing_columns(self) -> Iterator[Reason]:
         """Yield a reason if the plan reads a column that its query does not return."""
@@ -167,9 +180,11 @@ class InconclusiveReasons:
 
     def _idle_faults(self) -> Iterator[Reason]:
         """Yield a reason for each fault under load during which no operation was attempted."""
+        # A triggered fault has met its step, even if that came long after the last response.
+        triggered = {(each.name, each.start) for each in self._triggered()}
         for window in self.faults.windows():
             block = self._block_at(window.start)
-            if block is None:
+            if block is None or (window.name, window.start) in triggered:
                 continue
             end = (window.end if window.end is not None else block.end) + SETTLE
             # The history is almost in order of invocation, so this operation usually decides it.
