@@ -99,6 +99,8 @@ class TrialResult:
     """The kind of fault because of which the backend has skipped the run."""
     has_missed_fault: bool = False
     """Whether a fault was not injected, as when the step of its trigger did not come."""
+    doubts: tuple[str, ...] = ()
+    """What would keep even a run whose checks have all held from passing."""
     folder: Path | None = field(default=None, compare=False)
     """The run's logs and history. The next run of the same worker replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
@@ -156,6 +158,10 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
+        doubts=(
+            *(f"`{each.text}`: {each.measured}" for each in undecided),
+            *(each.text for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
+        ),
         has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons),
     )
 

@@ -31,6 +31,8 @@ class PointCoverage:
     obstacle: str = HUNT_ENDED
     """Why the subject is not traced, or why trials remain."""
     omitted_checks: list[str] = field(default_factory=list)
+    doubts: dict[str, None] = field(default_factory=dict)
+    """The reasons why a whole run was inconclusive, such as responses that could not be decoded."""
 
     @property
     def points(self) -> list[Point]:
@@ -64,7 +66,9 @@ class PointCoverage:
     def is_complete(self) -> bool:
         """Whether every trial has a verdict from every check. A rare step may not have recurred."""
         known = self.exploration
-        if known is None or not known.is_traced or known.undecided_checks or self.omitted_checks:
+        if known is None or not known.is_traced:
+            return False
+        if known.undecided_checks or self.omitted_checks or self.doubts:
             return False
         return all(
             each.outcome in _DECIDED
@@ -99,6 +103,7 @@ class PointCoverage:
             yield f"{_listed(known.background)} (the idle cluster does that too)"
         yield from (f"`{check}` ({why})" for check, why in known.undecided_checks.items())
         yield from (f"`{check}` (it fails without a fault)" for check in self.omitted_checks)
+        yield from self.doubts
 
     def _why_uncovered(self, point: int) -> str:
         outcome = self.outcome_at(point)

@@ -112,6 +112,7 @@ class PointsStage:
             coverage.obstacle = _first_line(result.reason)
             return False, None
         if known.is_verified and not result.violations:
+            coverage.doubts |= dict.fromkeys(map(_first_line, result.doubts))
             return bool(known.untried), None
         if not known.batch:
             return self._omit_failed_check(job, result), None

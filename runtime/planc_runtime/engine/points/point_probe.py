@@ -123,10 +123,8 @@ class PointProbe:
             await asyncio.sleep(_WINDOW)
             traced = await recordings[0].read()
         # Nothing repeats the steps of `after ready`, so a crash in them tests no service.
-        has_setup = any(
-            each.service.after_ready or (each.declaration and each.declaration.after_ready)
-            for each in self.topology.nodes()
-        )
+        owners = (e for node in self.topology.nodes() for e in (node.service, node.declaration))
+        has_setup = any(each is not None and each.after_ready is not None for each in owners)
         ends = self.waiter.first_ready if has_setup else {}
         steps = [
             each
