@@ -60,6 +60,8 @@ class SessionRequest:
     See also `ANY_CHECK`."""
     points: str | None = None
     """The file of an `Exploration` of failure points, which the run continues."""
+    quick_until: int | None = None
+    """A line of the plan. The invariants across services before it end as soon as they hold."""
     progress: str | None = None
     """The file that receives progress lines, or `-` for pytest's own output."""
     watchdog_fd: int | None = None

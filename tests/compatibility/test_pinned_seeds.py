@@ -83,12 +83,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 2),
-        ("", "", {"seed": 7}, 2),
+        ("", "", {}, 3),
+        ("", "", {"seed": 7}, 3),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 2),
+        ("", "seed 7", {"seed": 8}, 3),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),
@@ -108,7 +108,7 @@ def test_the_version_decides_whether_a_framing_bug_shows(
 
     assert (summary.simulator, summary.verdict.value) == (
         version,
-        ("passed", "failed")[version - 1],
+        "passed" if version == 1 else "failed",
     )
     assert summary.replay.endswith(f"--simulator {version}")
     assert any("simulator 1" in remark for remark in summary.remarks) == (version == 1)

@@ -138,6 +138,11 @@ class _Confirmation:
     def _shrink(self) -> Iterator[str]:
         trial = self._trial
         with suppress(_ShrinkingEndedError):
+            # A violation may come late, so the schedule before is a suspect too.
+            for alone in (replace(trial, earlier=()), *trial.earlier[-1:]) if trial.earlier else ():
+                if self._fails(alone):
+                    trial = alone
+                    break
             is_slow = self._is_real_stack or self._violation.is_runaway
             if is_slow and self._violation.check not in trial.base.load_checks:
                 isolate_faults(trial, self._fails)
@@ -284,8 +289,8 @@ class _Confirmation:
 
     def _control_without_faults(self) -> Iterator[str]:
         trial = self._trial
-        if trial.schedule != trial.operator_actions:
-            control = replace(trial, schedule=trial.operator_actions)
+        if trial.earlier or trial.schedule != trial.operator_actions:
+            control = replace(trial, schedule=trial.operator_actions, earlier=())
             result = self._run_as_finding(control)
             if not self._reproduces(result):
                 yield f"Control: without faults, {_describe_verdict(result.verdict)}."

@@ -160,7 +160,7 @@ class Triage:
         """Return whether an inferred check fails without the scenario's own faults, and drop it."""
         if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
             return False
-        control = replace(trial, schedule=trial.operator_actions, planted_bug=None)
+        control = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
         if self._confirmer.run(control, None).reproduced(violation) is None:
             return False
         reason = "it fails without any fault, so it seems to depend on the scenario's own faults"

@@ -82,11 +82,20 @@ class _PlanPrinter:
         body += [f'exec "sync" on {each.cluster}' for each in flushed]
         loop_start = base.steps[base.target_index - 1] if trial.exploration else None
         for step in steps:
+            if step is base.target_load:
+                body += self._earlier_rounds(steps[[e is step for e in steps].index(True) + 1 :])
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
             body += self._step(step)
         body += ["}"] if loop_start else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
+
+    def _earlier_rounds(self, checks: Sequence[Step]) -> Iterator[str]:
+        for each in self._trial.earlier:
+            # The block keeps the variables of each round apart.
+            yield "repeat 1 times {"
+            yield from self._load(each.base.target_load, each.load_duration, each.schedule)
+            yield from (*(line for step in checks for line in self._step(step)), "}", "")
 
     def _step(self, step: Step) -> Iterator[str]:
         if not isinstance(step, Load):

@@ -8,6 +8,7 @@ from random import Random
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.opening import opening
+from planc.hunt.shared_clusters import MAX_ROUNDS, can_share, with_rounds
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import Trial
 from planc.hunt.trial_generator import TrialGenerator
@@ -17,6 +18,8 @@ _ANY_NODE_WEIGHT = 3
 """The relative weight of a base scenario whose clients call any node."""
 _WINDOW_SHARE = 0.2
 """On real servers, the share of the remaining time that the faults of one schedule may take."""
+_SHARED_SHARE = 0.3
+"""The same for all schedules that share a cluster."""
 
 
 class ScheduleOrder:
@@ -68,10 +71,35 @@ class ScheduleOrder:
         if not extras:
             number = self._count("claimed")
             base = bases[(number - 1) % len(bases)]
-            return generator.generate(base, Random(f"{self._seed}/{number}"))
+            trial = generator.generate(base, Random(f"{self._seed}/{number}"))
+            return self._with_more_schedules(trial, len(bases))
         number = self._count("unclaimed")
         base, kind = extras[number % len(extras)]
         return generator.generate(base, Random(f"{self._seed}/extra/{number}"), kind)
+
+    def _with_more_schedules(self, first: Trial, turns: int) -> Trial:
+        """On real servers, use a cluster for as many schedules as its share of the time allows."""
+        budget = self._budget
+        if budget.deterministic or self._generator.is_plain or not can_share(first):
+            return first
+        if any(each.has_leader for each in first.base.fault_models):
+            # The strategies choose the cluster and the load together with the faults.
+            return first
+        seconds = max(budget.slowest, (first.load_duration or 0) / 1000)
+        count = min(MAX_ROUNDS, budget.remaining() * _SHARED_SHARE / turns / seconds)
+
+        def draw() -> Trial | None:
+            claimed = self.generated - self._unclaimed_openings
+            if budget.is_in_last_stage(claimed) or not budget.allows_schedule(self.generated):
+                return None
+            random = Random(f"{self._seed}/shared/{self.generated}")
+            other = self._generator.generate(first.base, random)
+            if not can_share(other) or other.base.fault_models != first.base.fault_models:
+                return None
+            self._count("shared")
+            return other
+
+        return with_rounds(first, int(count), draw)
 
     def _count(self, stage: str) -> int:
         self._generated[stage] += 1

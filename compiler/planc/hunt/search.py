@@ -24,6 +24,7 @@ from planc.hunt.points.subjects import subjects_of
 from planc.hunt.points.turns import PointsTurns
 from planc.hunt.run_watchdog import WAITING
 from planc.hunt.schedule_order import ScheduleOrder
+from planc.hunt.shared_clusters import until_last_fault
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
@@ -181,10 +182,15 @@ class Search:
                 self.generator.unsupported.add(kind)
             self._record(trial, result, RunPurpose.CALIBRATION)
             return trial, result
+        if result.violations:
+            trial = until_last_fault(trial, result)
+        earlier = "passed" if result.violations else result.verdict
+        for _ in trial.earlier:
+            self._record(trial, TrialResult(earlier, reason=result.reason), RunPurpose.SCHEDULE)
         self._record(trial, result, RunPurpose.SCHEDULE)
         self._track_errors(trial.base, result)
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
-            self.budget.record(result.seconds)
+            self.budget.record(result.seconds / (1 + len(trial.earlier)))
         if result.verdict != "passed" and not result.violations:
             self._unresolved.add(result.verdict, trial, result.reason, result.folder)
         return trial, result

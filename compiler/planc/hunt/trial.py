@@ -38,6 +38,8 @@ class Trial:
     """The kind of fault that was tried although the plans do not claim to tolerate it."""
     stop_at: n.Node | None = field(default=None, compare=False)
     """The only check of interest. A run on real servers ends as soon as it has failed."""
+    earlier: tuple[Trial, ...] = ()
+    """The schedules that run before it in the same cluster, each with the load and the checks."""
     script: FaultScript | None = None
     """If it is set, it is printed in place of the schedule, which holds only its fault."""
     is_flushed: bool = False

@@ -113,7 +113,10 @@ class LocalTrialExecutor:
         request = self._prepare(plan, folder, trial.planted_bug)
         if trial.exploration is not None:
             return self._explore(trial, plan, request, folder / "points.json", cancel)
-        if trial.script is not None:
+        if trial.earlier:
+            last_round = _line_after_repeats(plan) if finding is None else None
+            request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
+        elif trial.script is not None:
             request = replace(request, stop_at=ANY_CHECK)
         elif self.backend != "sim":
             # On `sim` the whole run is cheap, and its other violations are wanted too.
@@ -217,6 +220,13 @@ def _line_of(check: n.Node | None, plan: PlanFile) -> int | None:
     tree, _ = parse(from_text(plan.text, plan.path))
     lines = [node.span.line for node in walk(tree) if node == check]
     return lines[0] if len(lines) == 1 else None
+
+
+def _line_after_repeats(plan: PlanFile) -> int:
+    tree, _ = parse(from_text(plan.text, plan.path))
+    body = getattr(tree.declarations[-1], "body", ())
+    loops = (each for each in body if isinstance(each, n.RepeatTimes))
+    return max(e.span.end_line for e in loops if any(isinstance(p, n.Run | n.Over) for p in e.body))
 
 
 def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:

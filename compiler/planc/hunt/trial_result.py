@@ -45,6 +45,7 @@ _IDLE_FAULTS = frozenset(
 """The reasons that only say that a generated fault has missed."""
 _LACK_OF_LOAD = frozenset(
     {ResultKind.VACUOUS, ResultKind.WORKLOAD_IDLE, ResultKind.WORKLOAD_UNANSWERED}
+    | {ResultKind.WORKLOAD_REJECTED}
 )
 """The results that a repetition with more load may replace without hiding a defect."""
 
@@ -99,6 +100,8 @@ class TrialResult:
     """The kind of fault because of which the backend has skipped the run."""
     has_missed_fault: bool = False
     """Whether a fault was not injected, as when the step of its trigger did not come."""
+    fault_count: int = 0
+    """The number of faults that the run has reached."""
     doubts: tuple[str, ...] = ()
     """What would keep even a run whose checks have all held from passing."""
     folder: Path | None = field(default=None, compare=False)
@@ -158,6 +161,7 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
+        fault_count=len(summary.faults),
         doubts=(
             *(f"`{each.text}`: {each.measured}" for each in undecided),
             *(each.text for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
@@ -179,7 +183,10 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
         if violations:
             timeline = _timeline(summary, list(read_events(path.parent)))
             excess = _excess_down(trial, summary.faults)
-            return TrialResult("failed", violations, timeline=timeline, excess_down=excess)
+            count = len(summary.faults)
+            return TrialResult(
+                "failed", violations, timeline=timeline, excess_down=excess, fault_count=count
+            )
     return TrialResult("interrupted")
 
 

@@ -43,6 +43,8 @@ class Options:
     See also `ANY_CHECK`."""
     points: Path | None = None
     """The file of an `Exploration` of failure points, which the run continues."""
+    quick_until: int | None = None
+    """A line of the plan. The invariants across services before it end as soon as they hold."""
 
     @property
     def plants(self) -> list[str]:

@@ -88,8 +88,10 @@ from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -248,6 +250,12 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     on_injected = controls.fault_injected
     rollouts = Rollouts(config, topology, context, faults, waiter, on_injected)
     upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
+    is_running_system = isinstance(world, InjectsThroughHooks)
+    # The first fault depends on the responses that a load has received so far.
+    body = config.declaration.body
+    oplog.is_watched |= is_running_system and bool(
+        fault_kinds_in(body) or "inject" in names_in(body)
+    )
     injectors = partial(
         FaultInjector,
         topology,
@@ -258,6 +266,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         steps.take,
         controls.fault_injected,
         upgrader,
+        before_fault=inconclusive.rejected_load.withhold_fault if is_running_system else None,
     )
 
     # Start-up.
@@ -337,6 +346,10 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
         interpreter_of = partial(TrialLoop, probe, evaluator)
+    elif config.options.quick_until is not None:
+        from planc_runtime.engine.points.quick_checks import QuickChecks
+
+        interpreter_of = partial(QuickChecks, evaluator)
     interpreter = interpreter_of(
         config,
         context,

@@ -94,7 +94,9 @@ class FaultInjector:
         upgrades: Upgrades,
         spawn: Spawn | None = None,
         until: float = math.inf,
+        before_fault: Callable[[], Awaitable[None]] | None = None,
     ):
+        self._before_fault = before_fault
         self._topology = topology
         self._context = context
         self._pending = pending
@@ -296,6 +298,9 @@ class FaultInjector:
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
+        if self._before_fault is not None:
+            entry.progress = "it was waiting for a request to succeed"
+            await self._before_fault()
         entry.progress = "it was waiting for its target"
         await self._faults.armed.settle()
         try:

@@ -141,7 +141,8 @@ class PointsStage:
         if result.has_missed_fault:
             for each in (each for each in known.untried if each.point == attempt.point):
                 each.outcome = TrialOutcome.NOT_REACHED
-        elif result.verdict == "passed":
+        elif result.verdict in ("passed", "inconclusive") and not result.doubts:
+            # A power cut before the first write has no effect, but is still a crash.
             attempt.outcome = TrialOutcome.PASSED
         elif failure is None:
             attempt.outcome, attempt.reason = TrialOutcome.INCONCLUSIVE, _describe(result)

@@ -19,19 +19,17 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.point_probe import PointProbe, Subject
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
+from planc_runtime.engine.points.quick_checks import QuickChecks
 from planc_runtime.engine.points.trial_planning import plan_trials
 from planc_runtime.engine.state.operation_log import FIRST_ID
-from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.run_block import Block
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.capability_checks import require
-from planc_runtime.history.verdict import Result
-from planc_runtime.history.windows import Window
+from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern, TracedSteps, WatchesSteps
-from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.location import caller_location
+from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
 from planc_vocabulary.io_steps import AT_STEP
 
@@ -41,14 +39,12 @@ _TRIALS_PER_CLUSTER = 60
 _ATTEMPTS = 3
 """A step may be missing once, because the cluster was still recovering from the trial before."""
 _MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
-_FIRST_PAUSE, _LONGEST_PAUSE = 0.02, 0.5
 
 
-class TrialLoop(Interpreter):
-    def __init__(self, probe: PointProbe, evaluator: ExpectationEvaluator, *parts: Any) -> None:
+class TrialLoop(QuickChecks):
+    def __init__(self, probe: PointProbe, *parts: Any) -> None:
         super().__init__(*parts)
         self._probe = probe
-        self._evaluator = evaluator
         assert self._config.options.points is not None
         self._path = self._config.options.points
         self._state = Exploration.read(self._path)
@@ -221,19 +217,8 @@ class TrialLoop(Interpreter):
         length = number(seconds, self._context.scope())
         await super().wait(min(length, self._settle) if self._is_quick else length)
 
-    async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        location = caller_location()
-        if self._is_quick and isinstance(expectation, Appears | Agrees):
-            now, pause = self._context.now, _FIRST_PAUSE
-            deadline = now() + number(expectation.within, self._context.scope())
-            expectation = replace(expectation, within=0.0)
-            while now() < deadline:
-                verdict = await self._evaluator.evaluate_expectation(expectation, None)
-                if verdict.result is Result.PASSED:
-                    return
-                is_hopeless = self._config.line(location).text in self._state.undecided_checks
-                if is_hopeless and verdict.result is Result.INCONCLUSIVE:
-                    break
-                await asyncio.sleep(min(pause, max(0.0, deadline - now())))
-                pause = min(2 * pause, _LONGEST_PAUSE)
-        await self._steps.expect(location, expectation, window)
+    def _is_quick_at(self, line: PlanLine) -> bool:
+        return self._is_quick
+
+    def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
+        return verdict.result is Result.INCONCLUSIVE and line.text in self._state.undecided_checks
