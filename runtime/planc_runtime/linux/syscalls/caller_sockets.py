@@ -10,12 +10,16 @@ from planc_runtime.linux.syscalls.caller_state import signed
 from planc_runtime.linux.syscalls.seccomp import Call
 
 _PIDFD_OPEN, _PIDFD_GETFD = 434, 438
+_PIDFD_THREAD = os.O_EXCL
+"""Since Linux 6.9, this flag saves the lookup of a thread's process."""
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def duplicate_socket(call: Call, argument: int = 0) -> socket.socket | None:
     """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
-    watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
+    watched = _libc.syscall(_PIDFD_OPEN, call.thread, _PIDFD_THREAD)
+    if watched < 0:
+        watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
     if watched < 0:
         return None
     try:

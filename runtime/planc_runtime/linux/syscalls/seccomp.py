@@ -6,6 +6,7 @@ A matching call blocks in the kernel until the holder of the listener continues 
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import errno
 import fcntl
@@ -20,6 +21,7 @@ NO_NEW_PRIVS = 38
 SET_FILTER, NEW_LISTENER = 1, 8
 _RECEIVE, _SEND, _WAITS = 0xC050_2100, 0xC018_2101, 0x4008_2102
 _ADD, _AND_SEND = 0x4018_2103, 2
+_SET_FLAGS, _SYNC_WAKE_UP = 0x4008_2104, 1
 _CONTINUE = 1
 _NOTIFICATION = struct.Struct("=QIIiIQ6Q")
 _RESPONSE = struct.Struct("=QqiI")
@@ -60,6 +62,15 @@ def listen(watched: tuple[SyscallRule, ...]) -> int:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code))
     return int(listener)
+
+
+def hand_over_cpu(listener: int) -> None:
+    """Make a caller and the holder of its listener wake each other on the same CPU.
+
+    This shortens the wait for a busy host's scheduler. Linux before 6.6 does not have it.
+    """
+    with contextlib.suppress(OSError):
+        fcntl.ioctl(listener, _SET_FLAGS, _SYNC_WAKE_UP)
 
 
 def receive(listener: int) -> Call | None:

@@ -25,7 +25,7 @@ from planc_runtime.linux.process import procfs
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
-from planc_runtime.linux.syscalls.seccomp import Call
+from planc_runtime.linux.syscalls.seccomp import Call, hand_over_cpu
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 from planc_vocabulary.io_steps import Verb
 
@@ -80,6 +80,7 @@ class StepInterceptor:
         self._freezes: set[int] = set()
         self._deferred: list[Call] = []
         broker.gate = self._admit
+        hand_over_cpu(broker.fileno())
 
     def fileno(self) -> int:
         return self._poll.fileno()
