@@ -217,7 +217,8 @@ _OTHER_PAGES = (
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
-    "[HTTP](http.md), [sessions and flows](sessions.md), [streams](streams.md)",
+    "[HTTP](http.md), [sessions and flows](sessions.md), [streams](streams.md), "
+    "[faults at a step](triggers.md)",
     "[Python](python.md)",
 )
 """Reference pages about names that the grammar does not define."""

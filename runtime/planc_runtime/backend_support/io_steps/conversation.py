@@ -10,6 +10,8 @@ from planc_vocabulary.io_steps import Verb
 _TRANSACTION_ENDS = frozenset({"COMMIT", "END", "ROLLBACK", "EXEC"})
 _MAX_NAMES = 16
 """The number of different requests that name one step."""
+_PREAMBLE = 3
+"""The writes of a client within which its protocol must show, for example after STARTTLS."""
 _MAX_REMEMBERED = MAX_CONTENT // 8
 
 
@@ -20,6 +22,7 @@ class Conversation:
         self._address = address
         self._accepted = accepted
         self._reader: Reader | None = None
+        self._writes = 0
         self._names: list[str] = []
         self._request = b""
         self._transaction = b""
@@ -45,7 +48,9 @@ class Conversation:
         return Attempt(Verb.SENDS, self._texts(), self._request + data, self._address)
 
     def _from_client(self, data: bytes) -> None:
-        self._reader = self._reader or reader_for(data)
+        self._writes += 1
+        if self._reader is None or (type(self._reader) is Reader and self._writes <= _PREAMBLE):
+            self._reader = reader_for(data)
         names = self._reader.names(data)
         if names and self._is_answered:
             self._names, self._request, self._is_answered = [], b"", False

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
 from planc_vocabulary.io_steps import Verb
@@ -12,10 +12,14 @@ _MAX_FILES = 64
 
 
 class FileSteps:
-    """The namer for one node. `folders` are the resolved directories of its disk."""
+    """The namer for one node. `folders` are the resolved directories of its disk.
 
-    def __init__(self, folders: Iterable[str]) -> None:
+    `mounts` has the path of some of them in the node's container, which also names their files.
+    """
+
+    def __init__(self, folders: Iterable[str], mounts: Mapping[str, str] | None = None) -> None:
         self._folders = tuple(folders)
+        self._mounts = mounts or {}
         self._written: dict[str, bytes] = {}
 
     def name(self, path: str) -> str | None:
@@ -30,6 +34,12 @@ class FileSteps:
         names = tuple(name for path in paths if (name := self.name(path)) is not None)
         if not names:
             return None
+        names += tuple(
+            point + path[len(folder) :]
+            for folder, point in self._mounts.items()
+            for path in paths
+            if path.startswith(f"{folder}/")
+        )
         if verb in (Verb.SYNCS, Verb.RENAMES):
             return Attempt(verb, names, self._written.get(paths[0], b""))
         earlier = self._written.pop(paths[0], b"")

@@ -84,6 +84,8 @@ class ContainerInjectors:
             injector = HostFaultInjector(self._selector, process.pid)
         else:
             injector = self._of(process.parent if _name(process.parent) == _INIT else process.pid)
+        if "steps" in (expected["files"] or ()):
+            expected["files"]["steps"]["root"] = f"/proc/{process.pid}/root"
         if passed:
             injector.watch(passed[0], expected["files"])
         if expected["states"]:

@@ -8,14 +8,13 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from planc_runtime.backend_support.io_steps.watch import StepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.io_steps import NodeSteps
+from planc_runtime.backends.sim.io_steps import NodeSteps, SimStepWatch
 from planc_runtime.backends.sim.module_isolation import PrivateState
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.node import SimNode
@@ -54,7 +53,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self._fault_handles: list[SimFaultHandle] = []
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
-        self._steps = StepWatch(self.now) if AT_STEP in settings.faults else None
+        self._steps = SimStepWatch(loop) if AT_STEP in settings.faults else None
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))

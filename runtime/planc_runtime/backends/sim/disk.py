@@ -260,6 +260,12 @@ class Disk:
         self._running = False
         self._take_stamps()
 
+    def unseen_files(self) -> list[str]:
+        """Return the names of the files that C code has written, as far as that can be detected."""
+        files = ((path, found) for path, found in tree(self.root) if stat.S_ISREG(found.st_mode))
+        changed = (path for path, found in files if self._changed_unseen(found))
+        return [*sorted(self.unseen), *(path[len(self.root) + 1 :] for path in changed)]
+
     def _take_stamps(self) -> None:
         self._stamps = {key_of(found): _stamp(found) for _, found in tree(self.root)}
 

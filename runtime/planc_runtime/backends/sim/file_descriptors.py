@@ -18,6 +18,7 @@ from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
+from planc_runtime.backends.sim.serialized_buffers import serialized
 from planc_vocabulary.io_steps import Verb
 
 WRITING_MODES = frozenset("wax+")
@@ -225,6 +226,7 @@ class NodeFile(io.FileIO):
             return open_path(process, path, flags)
 
         super().__init__(file, mode, closefd, opener or open_itself)
+        self.process = process
         number = self.fileno()
         before = descriptors.get(number) if opener or isinstance(file, int) else None
         self._descriptor = before or Descriptor(process, number)
@@ -278,11 +280,11 @@ def wrap_raw_file(
             raise ValueError("can't have unbuffered text I/O")
         return raw
     size = buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE
-    buffer: Any
-    if "+" in mode:
-        buffer = io.BufferedRandom(raw, size)
-    else:
-        buffer = (io.BufferedWriter if WRITING_MODES & set(mode) else io.BufferedReader)(raw, size)
+    kind: Any = io.BufferedReader
+    if WRITING_MODES & set(mode):
+        kind = io.BufferedRandom if "+" in mode else io.BufferedWriter
+        kind = kind if raw.process.steps is None else serialized(kind)
+    buffer = kind(raw, size)
     if binary:
         return buffer
     encoding, errors, newline = text

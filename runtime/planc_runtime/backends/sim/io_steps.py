@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, ParamSpec, TypeVar
 
 from planc_runtime.backend_support.io_steps.attempt import Attempt
 from planc_runtime.backend_support.io_steps.file_steps import FileSteps
+from planc_runtime.backend_support.io_steps.watch import StepWatch
 from planc_runtime.backends.sim.event_loop_waits import EventLoopWait
 from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
@@ -24,7 +25,7 @@ from planc_vocabulary.io_steps import Verb
 
 if TYPE_CHECKING:
     from planc_runtime.backend_support.io_steps.holds import Hold
-    from planc_runtime.backend_support.io_steps.watch import StepWatch
+    from planc_runtime.backends.sim.event_loop import SimLoop
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -53,6 +54,19 @@ def file_step(
         return call
 
     return decorate
+
+
+class SimStepWatch(StepWatch):
+    """A watch that also looks for the files that C code has written behind the simulator's back."""
+
+    def __init__(self, loop: SimLoop) -> None:
+        super().__init__(lambda: loop.now)
+        self._loop = loop
+
+    async def _refresh(self, node: str | None) -> None:
+        for process in self._loop.processes if node is None and self.traces() else ():
+            for name in process.host.disk.unseen_files() if process.is_node else ():
+                cannot_see(process, Unseen.NATIVE_IO, name)
 
 
 class NodeSteps:

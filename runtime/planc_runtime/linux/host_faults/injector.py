@@ -85,7 +85,9 @@ class HostFaultInjector:
             if "steps" in files:
                 from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
 
-                self._steps = StepInterceptor(self._broker, files["steps"], disks, container)
+                self._steps = StepInterceptor(
+                    self._broker, files["steps"], disks, files.get("mounts")
+                )
                 self._selector.register(self._steps, selectors.EVENT_READ)
         self._rlimit_hits.memory = self._memory_limited
         if self._first_disk is not None:

@@ -29,6 +29,7 @@ from planc_runtime.linux.syscalls.seccomp import Call, hand_over_cpu
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 from planc_vocabulary.io_steps import Verb
 
+_NO_STATE = ("/dev", "/proc", "/sys", "/run", "/tmp", "/var/log", "/var/tmp")
 _POLL = 0.001
 _LEAVE_TIMEOUT = 2.0
 """Seconds after which a thread that computes, or blocks on a full socket, has made its call."""
@@ -54,11 +55,13 @@ class StepInterceptor:
         broker: SyscallBroker,
         settings: Mapping[str, str],
         disks: Iterable[str],
-        container: ContainerPaths | None,
+        mounts: Mapping[str, str | None] | None,
     ) -> None:
         self.refused = 0
         self._broker = broker
-        self._container = container
+        self._container, files = None, FileSteps(disks)
+        if mounts is not None:
+            self._container, files = _container_disk(disks, mounts, settings["root"])
         self._names = syscall_sets.numbers(
             syscall_sets.SYNCS + syscall_sets.FILES + syscall_sets.MESSAGES
         )
@@ -66,7 +69,7 @@ class StepInterceptor:
         self._channel = Channel.connect(settings["socket"])
         self._channel.send(node=settings["node"])
         self._poll.register(self._channel, select.EPOLLIN)
-        self._decoder = Decoder(FileSteps(disks), self._cannot_see)
+        self._decoder = Decoder(files, self._cannot_see)
         self._reads = Reads(broker, self._poll)
         # Until the test process has said what it watches, any step could fire a trigger.
         self._stops = [StepPattern("", verb, "*") for verb in Verb]
@@ -112,9 +115,6 @@ class StepInterceptor:
 
     def _admit(self, call: Call) -> None:
         self._executed(call.thread)
-        if self._freezes:
-            self._deferred.append(call)
-            return
         held = self._held.get(call.thread)
         if held is not None and held.call[2:] == call[2:]:
             # A signal interrupted the call, and it was restarted.
@@ -150,8 +150,8 @@ class StepInterceptor:
 
     def _step(self, call: Call, attempt: Attempt) -> None:
         earlier = self._held.get(call.thread)
-        if earlier is not None and not earlier.is_decided:
-            # The thread gave up its held call after a signal, and must not get past it.
+        # A thread that gave up its held call after a signal must not get past it either.
+        if self._freezes or (earlier is not None and not earlier.is_decided):
             self._deferred.append(call)
             return
         self._held.pop(call.thread, None)
@@ -216,6 +216,15 @@ class StepInterceptor:
         if (kind, subject) not in self._spots and (self._reports or kind is not Unseen.DATAGRAMS):
             self._spots.add((kind, subject))
             self._channel.send(unseen=kind, subject=subject)
+
+
+def _container_disk(
+    disks: Iterable[str], mounts: Mapping[str, str | None], root: str
+) -> tuple[ContainerPaths, FileSteps]:
+    """Count the container's own files too, because they survive a crash as its volumes do."""
+    paths = ContainerPaths({**dict.fromkeys(_NO_STATE), "/": f"{root}/", **mounts})
+    points = {folder: point for point, folder in mounts.items() if folder is not None}
+    return paths, FileSteps([*disks, root], {**points, root: ""})
 
 
 def _is_closed(caller: Caller, call: Call) -> bool:
