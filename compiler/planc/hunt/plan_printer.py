@@ -11,8 +11,10 @@ from planc.hunt.base_scenario import Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
-from planc.hunt.trial import Trial
+from planc.hunt.trial import PlanFile, Trial
+from planc.source.load import from_text
 from planc.syntax import nodes as n
+from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
@@ -43,6 +45,14 @@ def fault_keywords(trial: Trial) -> list[str]:
     """Return the first word of each scheduled fault, without duplicates."""
     printer = SyntaxPrinter(trial.base.sources)
     return list(dict.fromkeys(printer.text(e.statements[0]).split()[0] for e in trial.schedule))
+
+
+def repeated_loads(plan: PlanFile) -> list[n.RepeatTimes]:
+    """Return the loops around loads that `print_plan` has written, with their lines."""
+    scenario = parse(from_text(plan.text, plan.path))[0].declarations[-1]
+    assert isinstance(scenario, n.Scenario)
+    loops = (each for each in scenario.body if isinstance(each, n.RepeatTimes))
+    return [each for each in loops if any(isinstance(e, n.Run | n.Over) for e in each.body)]
 
 
 class _PlanPrinter:

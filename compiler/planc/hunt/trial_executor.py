@@ -20,7 +20,7 @@ from planc.emit.module_renderer import emit
 from planc.hunt.admission import Admission
 from planc.hunt.finding_store import Finding
 from planc.hunt.host_load import HostLoad
-from planc.hunt.plan_printer import print_plan
+from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import (
@@ -114,7 +114,7 @@ class LocalTrialExecutor:
         if trial.exploration is not None:
             return self._explore(trial, plan, request, folder / "points.json", cancel)
         if trial.earlier:
-            last_round = _line_after_repeats(plan) if finding is None else None
+            last_round = repeated_loads(plan)[-1].span.end_line if finding is None else None
             request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
         elif trial.script is not None:
             request = replace(request, stop_at=ANY_CHECK)
@@ -220,13 +220,6 @@ def _line_of(check: n.Node | None, plan: PlanFile) -> int | None:
     tree, _ = parse(from_text(plan.text, plan.path))
     lines = [node.span.line for node in walk(tree) if node == check]
     return lines[0] if len(lines) == 1 else None
-
-
-def _line_after_repeats(plan: PlanFile) -> int:
-    tree, _ = parse(from_text(plan.text, plan.path))
-    body = getattr(tree.declarations[-1], "body", ())
-    loops = (each for each in body if isinstance(each, n.RepeatTimes))
-    return max(e.span.end_line for e in loops if any(isinstance(p, n.Run | n.Over) for p in e.body))
 
 
 def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:

@@ -12,13 +12,13 @@ from dataclasses import dataclass, replace
 
 from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
 from planc.hunt.fault_schedule import ScheduledFault, round_up_to_seconds
-from planc.hunt.plan_printer import print_plan
+from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.points.subjects import Subject
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.statement_filter import is_history_check
 from planc.hunt.syntax_node_helpers import name, names_in, words_in
 from planc.hunt.syntax_printer import SyntaxPrinter
-from planc.hunt.trial import FaultScript, Trial
+from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
@@ -82,9 +82,8 @@ class Scripts:
         trial = replace(
             self._trial(replace(base, settings=settings), seed), exploration=exploration
         )
-        tree, _ = parse(from_text(print_plan(trial), base.plan))
-        loops = (each.span.line for each in tree.declarations[-1:] for each in _loops(each))
-        exploration.assignment = assignment.model_copy(update={"loop_line": max(loops)})
+        loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
+        exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
         return trial
 
     def single(
@@ -241,10 +240,6 @@ class Scripts:
         tree, problems = parse(from_text(text, path))
         assert not problems, (text, problems)
         return tree
-
-
-def _loops(scenario: n.Node) -> list[n.RepeatTimes]:
-    return [each for each in getattr(scenario, "body", ()) if isinstance(each, n.RepeatTimes)]
 
 
 def _is_readiness(step: n.Node) -> bool:

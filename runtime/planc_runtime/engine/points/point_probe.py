@@ -91,7 +91,7 @@ class PointProbe:
     ) -> tuple[Trace, TracedSteps]:
         """Trace the subject until it is quiet, or has made the steps of an earlier trace."""
         await self._prepare(subject)
-        expected = earlier and {identity for identity, _ in own_steps(earlier, idle)}
+        expected = None if earlier is None else dict(own_steps(earlier, idle)).keys()
         async with self._tracing(self._marker()) as recording:
             began = self.context.now()
             await self._begin(subject)
