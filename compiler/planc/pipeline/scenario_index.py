@@ -9,6 +9,8 @@ from typing import Any
 from planc import model as m
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
+from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.io_steps import AT_STEP
 
 
 def index(plan: m.Plan, tests: tuple[str, ...]) -> dict[str, Any]:
@@ -91,6 +93,10 @@ def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
     }
 
 
+_OPTIONS = {ON_PORT: " on port", AT_STEP: " before|after STEP"}
+"""The syntax of the options of a fault that need a capability of their own."""
+
+
 def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
     """Return [capability, syntax, span] for the first use of each required capability.
 
@@ -99,7 +105,7 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
     found: dict[str, list[Any]] = {}
     for fault in builtin_faults(plan, scenario):
         for capability in fault.capabilities:
-            form = FAULTS[fault.name].form + ("" if capability == fault.capability else " on port")
+            form = FAULTS[fault.name].form + _OPTIONS.get(capability, "")
             found.setdefault(capability, [capability, form, list(fault.span)])
     for cluster in _clusters(plan, scenario):
         for capability, form, span in [*_network_needs(cluster), *_address_needs(plan, cluster)]:

@@ -36,6 +36,14 @@ link = planc.links_of(n1)
         (planc.flip_bits("wal/*", n1, count=3), 'flip 3 bits in "wal/*" of {n1}'),
         (planc.limit_memory(n1, 64 * 1024), "limit memory of {n1} to 64KiB"),
         (planc.throttle_cpu(n1, 0.2), "throttle cpu of {n1} to 20%"),
+        (
+            planc.at_step(planc.crash(n1, seconds=1.0), "before", "sends", "XADD", to=n2),
+            'crash {n1} before it sends "XADD" to {n2} for 1s',
+        ),
+        (
+            planc.at_step(planc.cut(n1), "after", "answers", "COMMIT", by=n2, occurrence=2),
+            'cut connections of {n1} after {n2} answers "COMMIT" occurrence 2',
+        ),
         (planc.lie(n1), "make {n1} lie"),
         (planc.silence(n1), "silence {n1}"),
         (planc.slow(link, 0.0123456), "slow links of {n1} by 12345.6us"),

@@ -14,7 +14,7 @@ from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 
 _MAX_NAME = 120
 _MAX_PREPARED = 4096
-_HTTP = re.compile(rb"([A-Z]+) (?:https?://[^/ ]*)?([^ ?\r\n]*)\S* HTTP/1\.[01]\r?\n")
+_HTTP = re.compile(rb"([A-Z]+) (?:https?://[^/ ]*+)?([^ ?\r\n]*+)\S*+ HTTP/1\.[01]\r?\n")
 _RESP_ARRAY = re.compile(rb"\*(\d{1,9})\r\n(?=\$\d{1,9}\r\n([A-Za-z][\w.-]*))")
 _RESP_BULK = re.compile(rb"\$(\d{1,9})\r\n")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")

@@ -107,7 +107,7 @@ class Decoder:
         if name == "sendmsg":
             pointer = caller.number(call.arguments[1]) or 0
         if pointer:
-            raw = caller.memory(pointer, 24)
+            raw = caller.memory(pointer, 24).ljust(24, b"\0")
             family, port = struct.unpack_from("=H", raw)[0], int.from_bytes(raw[2:4])
             packed = raw[4:8] if family == socket.AF_INET else raw[8:24]
             address = ""
