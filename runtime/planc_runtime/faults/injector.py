@@ -94,7 +94,9 @@ class FaultInjector:
         upgrades: Upgrades,
         spawn: Spawn | None = None,
         until: float = math.inf,
+        before_fault: Callable[[], Awaitable[None]] | None = None,
     ):
+        self._before_fault = before_fault
         self._topology = topology
         self._context = context
         self._pending = pending
@@ -104,13 +106,17 @@ class FaultInjector:
         self._faults = faults
         self._occurrences = occurrences
         self._spawn = spawn
-        self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
+        self.end_at(until)
         self.injected: list[ActiveFault] = []
         self.armed: list[ArmedFault] = []
         self.entries: list[Entry] = []
         """The statements that became due here. The block reports those that it cuts off."""
         self.durations: list[Entry] = []
         """The faults that are to last for a stated time."""
+
+    def end_at(self, until: float) -> None:
+        """Set the end of the block."""
+        self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
 
     def plan(self, action: Action) -> Entry:
         """Register an action as pending."""
@@ -296,6 +302,9 @@ class FaultInjector:
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
+        if self._before_fault is not None and fault.trigger is None:
+            entry.progress = "it was waiting for a request to succeed"
+            await self._before_fault()
         entry.progress = "it was waiting for its target"
         await self._faults.armed.settle()
         try:

@@ -187,6 +187,8 @@ class Cluster(Expr):
     release: Release | None = None
     addresses: tuple[Any, ...] = ()
     """The running servers that are its nodes on the backend `external`."""
+    network_of: str | None = None
+    """The cluster whose first node shares its address and its localhost with these nodes."""
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.system().cluster(self.name)
@@ -265,6 +267,8 @@ class Client:
     lease: float | None = None
     """Seconds after which the server releases a lock automatically."""
     cookies: bool = False
+    program: Any = None
+    """The command of the long-lived program that performs the operations of a client over exec."""
 
     def operations_within(self, name: str) -> list[str]:
         """Return the name of an operation, followed by those that it calls if it is a flow."""

@@ -10,6 +10,8 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Coroutine, Sequence
 from contextlib import asynccontextmanager
+from functools import partial
+from itertools import filterfalse
 from typing import Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
@@ -93,6 +95,11 @@ class BlockTasks:
             task.cancel()
 
 
+def _only_arms(planned: tuple[float, Sequence[Action]]) -> bool:
+    begin, actions = planned
+    return begin == 0 and all(map(is_triggered, actions)) and bool(actions)
+
+
 class BlockRunner:
     """Runner of `run` and `over` blocks."""
 
@@ -166,23 +173,32 @@ class BlockRunner:
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
+
+                def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
+                    run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
+                    return [
+                        group.create_task(run(w, until=reached, generated=values[w], start=start))
+                        for w in workloads
+                    ]
+
+                # A trigger must not miss the first operation of the load.
+                for begin, actions in filter(_only_arms, block.planned):
+                    await running.at(begin, actions, list(map(running.injector.plan, actions)))
+                loads = []
+                if any(each.client.program is not None for each in workloads):
+                    # Programs can take seconds to start, and no fault may come before the load.
+                    loads = drive(start := asyncio.Barrier(len(workloads) + 1))
+                    self._phases.load_since = None
+                    await start.wait()
+                    record.start = self._phases.load_since = self._context.now()
+                    length = math.inf if seconds is None else seconds
+                    running.injector.end_at(record.start + length)
                 for monitor in monitors:
                     running.spawn(monitor.watch())
-                for begin, actions in block.planned:
+                for begin, actions in filterfalse(_only_arms, block.planned):
                     entries = [running.injector.plan(action) for action in actions]
-                    if begin == 0 and actions and all(map(is_triggered, actions)):
-                        # A trigger must not miss the first operation of the load.
-                        await running.at(begin, actions, entries)
-                    else:
-                        running.spawn(running.at(begin, actions, entries))
-                loads = [
-                    group.create_task(
-                        self._load_runner.drive_workload(
-                            w, seconds=seconds, rate=rate, until=reached, generated=values[w]
-                        )
-                    )
-                    for w in workloads
-                ]
+                    running.spawn(running.at(begin, actions, entries))
+                loads = loads or drive(None)
                 if reached is None:
                     await self._wait_for_end(block, running, loads, seconds)
                 else:
