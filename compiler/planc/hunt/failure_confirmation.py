@@ -11,6 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.lost_files import describe_lost_files
 from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -34,6 +35,8 @@ _STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
 """The limits for a real stack, which is slow to start. Replays continue until one has failed."""
 _RUNAWAY_SHRINK_RUNS = 5
 """Each failing run of a livelock spends the whole budget of a run."""
+_NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
+"""The limits on the runs that look for the files whose loss matters."""
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
 _NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
@@ -105,13 +108,13 @@ class _Confirmation:
         elif self._is_triggered:
             # It has one fault and one client already, and milder faults at its step have passed.
             notes = [*self._control_with_other_triggers(), *self._control_without_faults()]
-            notes += self._describe_replays()
+            notes += [*self._describe_lost_files(), *self._describe_replays()]
         else:
             notes = [*self._shrink()]
             self._control_with_claimed_faults()
             notes += self._control_without_bug()
             notes += self._control_without_faults()
-            notes += self._describe_replays()
+            notes += [*self._describe_lost_files(), *self._describe_replays()]
         finding = self._format(notes, draft)
         self._store.save(finding, replacing=draft)
         return finding
@@ -201,6 +204,18 @@ class _Confirmation:
 
     def _run_as_finding(self, trial: Trial, reserve: int = 0) -> TrialResult:
         return self._attempt(trial, self._store.unsaved(trial), reserve)
+
+    def _describe_lost_files(self) -> Iterator[str]:
+        runs = iter(
+            range(_NARROWING_RUNS if self._confirmer.deterministic else _REAL_NARROWING_RUNS)
+        )
+
+        def fails(candidate: Trial) -> bool:
+            has_runs = next(runs, None) is not None
+            return has_runs and self._reproduces(self._attempt(candidate, None, reserve=1))
+
+        if changes := self._result.rolled_back:
+            yield describe_lost_files(self._trial, changes, fails)
 
     # --- replays ----------------------------------------------------------------------------------
 

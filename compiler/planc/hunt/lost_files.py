@@ -1,50 +1,62 @@
-"""Narrowing of a power cut to the files whose loss makes a finding fail."""
+"""Narrowing of a power cut to the files whose loss is enough to make a finding fail."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import Any
 
 from planc.hunt.syntax_node_helpers import GENERATED
 from planc.hunt.trial import FaultScript, Trial
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, with_fields
+from planc_vocabulary.rolled_back import RolledBack, describe_changes, pattern_for
 
-_NOT_IN_PATTERN = str.maketrans(dict.fromkeys('"\\{}|[]', "?"))
+_NOT_IN_STRING = str.maketrans(dict.fromkeys('"\\{}\n', "?"))
 
 
-def necessary_files(
-    trial: Trial, files: Sequence[str], fails: Callable[[Trial], bool | None]
-) -> tuple[list[str], bool]:
-    """Return the files that must be lost, and whether each of them is known to matter.
+def describe_lost_files(
+    trial: Trial, changes: Sequence[RolledBack], fails: Callable[[Trial], bool]
+) -> str:
+    """Return a sentence about the changes that a failed trial has rolled back.
 
-    `fails` returns None if there is no time for another run.
+    The finding keeps its whole power cut, because a fix may give the files other names.
     """
-    kept, size = list(files), max(1, len(files) // 2)
-    while len(kept) > 1:
+    # The points stage tries a power cut only where a crash has passed.
+    if trial.script is None and fails(_with_power_cuts(trial, kind="crash", pattern=None)):
+        return "It also fails with a crash in place of the power cut."
+    files = list(dict.fromkeys(each.path for each in changes))
+    kept = _fewest(files, lambda some: fails(_losing_only(trial, some)))
+    described = describe_changes([*dict.fromkeys(e for e in changes if e.path in kept)])
+    if kept == files:
+        return f"The power cut rolled back {described}."
+    return f"Of {len(files)} files with unsynced changes, it is enough to lose {described}."
+
+
+def _fewest(files: Sequence[str], fails: Callable[[Sequence[str]], bool]) -> list[str]:
+    """Remove chunks of decreasing size, as delta debugging does."""
+    kept, size = list(files), len(files)
+    while size > 1:
+        size = -(-size // 2)
         for chunk in [kept[start : start + size] for start in range(0, len(kept), size)]:
             rest = [each for each in kept if each not in chunk]
-            if (result := bool(rest) and fails(losing_only(trial, rest))) is None:
-                return kept, False
-            kept = rest if result else kept
-        if size == 1:
-            break
-        size //= 2
-    return kept, True
+            kept = rest if rest and fails(rest) else kept
+    return kept
 
 
-def losing_only(trial: Trial, files: Sequence[str]) -> Trial:
-    """Return the trial with power cuts that spare all other files."""
-    pattern = n.Text(GENERATED, ("|".join(each.translate(_NOT_IN_PATTERN) for each in files),))
+def _losing_only(trial: Trial, files: Sequence[str]) -> Trial:
+    pattern = pattern_for(files).translate(_NOT_IN_STRING)
+    return _with_power_cuts(trial, pattern=n.Text(GENERATED, (pattern,)))
 
-    def narrowed(node: n.Node) -> n.Node | None:
-        if isinstance(node, n.Fault) and node.kind == "lose_unsynced":
-            return with_fields(node, span=GENERATED, pattern=pattern)
-        return None
 
-    def each_narrowed(statements: tuple[n.Node, ...]) -> tuple[n.Node, ...]:
-        return tuple(narrowed(each) or substitute(each, narrowed) for each in statements)
+def _with_power_cuts(trial: Trial, **changes: Any) -> Trial:
+    def changed(node: n.Node) -> n.Node | None:
+        is_power_cut = isinstance(node, n.Fault) and node.kind == "lose_unsynced"
+        return with_fields(node, span=GENERATED, **changes) if is_power_cut else None
 
-    schedule = tuple(replace(e, statements=each_narrowed(e.statements)) for e in trial.schedule)
-    script = trial.script and FaultScript(*map(each_narrowed, trial.script))
+    def all_changed(statements: tuple[n.Node, ...]) -> tuple[n.Node, ...]:
+        return tuple(changed(each) or substitute(each, changed) for each in statements)
+
+    schedule = tuple(replace(e, statements=all_changed(e.statements)) for e in trial.schedule)
+    script = None if trial.script is None else FaultScript(*map(all_changed, trial.script))
     return replace(trial, schedule=schedule, script=script)

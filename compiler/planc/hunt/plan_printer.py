@@ -16,6 +16,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
+from planc_vocabulary.rolled_back import FLUSH
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
@@ -89,7 +90,7 @@ class _PlanPrinter:
         body += ["", *map(self._syntax.one_line, trial.invariants)]
         body += map(text, trial.script.at_start) if trial.script and trial.schedule else ()
         flushed = base.fault_models if trial.is_flushed else ()
-        body += [f'exec "sync" on {each.cluster}' for each in flushed]
+        body += [f'exec "{FLUSH}" on {each.cluster}' for each in flushed]
         loop_start = base.steps[base.target_index - 1] if trial.exploration else None
         for step in steps:
             if step is base.target_load:

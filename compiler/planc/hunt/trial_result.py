@@ -30,6 +30,7 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
 )
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.rolled_back import RolledBack
 
 ViolationKey = n.Node | str
 NOT_STARTED = "not started"
@@ -38,7 +39,6 @@ UNFINISHED = ("interrupted", NOT_STARTED)
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
 _TIME_RESOLUTION = 1e-4
-_EXIT_LINES = 8
 _IDLE_FAULTS = frozenset(
     {ResultKind.FAULT_NOT_APPLIED, ResultKind.FAULT_WITHOUT_EFFECT, ResultKind.FAULT_WITHOUT_LOAD}
 )
@@ -100,6 +100,8 @@ class TrialResult:
     """The kind of fault because of which the backend has skipped the run."""
     has_missed_fault: bool = False
     """Whether a fault was not injected, as when the step of its trigger did not come."""
+    rolled_back: tuple[RolledBack, ...] = ()
+    """The changes that the power cuts of a failed trial undid."""
     fault_count: int = 0
     """The number of faults that the run has reached."""
     doubts: tuple[str, ...] = ()
@@ -161,6 +163,7 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
+        rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
         fault_count=len(summary.faults),
         doubts=(
             *(f"`{each.text}`: {each.measured}" for each in undecided),
@@ -236,7 +239,7 @@ def _violations(
 def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
     if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
         # The first line names a log that the hunt does not keep.
-        return ["the node's log ends with:", *failed.evidence[1:][-_EXIT_LINES:]]
+        return ["the node's log ends with:", *failed.evidence[1:]]
     return failed.evidence if failed.kind is ResultKind.RUNAWAY else failed.log_lines
 
 
