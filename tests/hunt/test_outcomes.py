@@ -23,6 +23,7 @@ from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
+from planc_vocabulary.rolled_back import FileChange, RolledBack, matches
 
 PLAN = """plan "p"
 service s {
@@ -272,6 +273,43 @@ def test_an_inconclusive_schedule_keeps_its_logs_and_history() -> None:
     hunt(lambda _: TrialResult("inconclusive", folder=Path("run")))
     kept = Path("unresolved/inconclusive_1").rglob("*.*")
     assert sorted(each.read_text() for each in kept) == ["history.jsonl", "logs/n1.log"]
+
+
+def test_a_finding_names_only_the_files_whose_loss_is_enough() -> None:
+    lost = tuple(RolledBack(f"file{number}", FileChange.WRITTEN) for number in range(9))
+
+    def rule(trial: Trial) -> TrialResult:
+        faults = (each.statements[0] for each in trial.schedule)
+        patterns = [e.pattern.parts[0] if e.pattern else "*" for e in faults if e.kind != "crash"]
+        fails = any(matches("file2", each) and matches("file7", each) for each in patterns)
+        return failed(rolled_back=lost) if fails else PASSED
+
+    hunt(rule, 2)
+    assert "it is enough to lose the writes to file2, the writes to file7." in saved()[0]
+
+
+def test_schedules_share_a_real_cluster_and_a_failure_is_shrunk_to_its_own() -> None:
+    def rule(trial: Trial) -> TrialResult:
+        rounds = [*trial.earlier, trial]
+        if not culprit and len(rounds) > 3:
+            culprit.append(rounds[2].schedule[0])
+        faults = [each for one in rounds for each in one.schedule]
+        hit = [index for index, each in enumerate(faults, 1) if each in culprit]
+        return failed(fault_count=hit[0]) if hit else PASSED
+
+    culprit: list[object] = []
+    executor = Executor(rule)
+    executor.backend = "local"
+    stats = hunt(executor, Budget(12, deterministic=False), first=True, service="tolerates pause")
+
+    plan = PlanFile("plans/trial.plan", print_plan(executor.trials[0]))
+    compile_plan(Project.find(), plan, Path("test_it.py").absolute())
+    assert plan.text.count("expect history is linearizable") == 6
+    assert stats.outcomes == {"passed": 2, "failed": 1}
+    assert (stats.findings[0].trial.earlier, culprit[0] in executor.trials[1].schedule) == (
+        (),
+        True,
+    )
 
 
 def test_a_failure_with_too_many_nodes_down_is_labelled() -> None:

@@ -14,6 +14,8 @@ from planc.hunt.stats import HuntStats
 from planc.hunt.trial import InvalidTrialError, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _MAX_FINDINGS_PER_CHECK = 5
 
@@ -154,7 +156,9 @@ class Triage:
                 self._stats.known_findings[plan.path] = found.text
                 # The saved plan has only one check, so it cannot show which others fail with it.
                 others = frozenset(each.key for each in failure.result.violations)
-                yield Cause(plan.path, found, families_in(tree), others)
+                triggered = tuple(e for e in walk(tree) if isinstance(e, n.Fault) and e.trigger)
+                families = families_in(triggered or tree)
+                yield Cause(plan.path, found, families, others, bool(triggered))
 
     def _needs_own_faults(self, trial: Trial, violation: TrialViolation) -> bool:
         """Return whether an inferred check fails without the scenario's own faults, and drop it."""

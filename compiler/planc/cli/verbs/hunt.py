@@ -113,7 +113,7 @@ def _parser() -> Parser:
     parser.option("--points", action="store_true",
                   help="only try the failure points of each operation and recovery")  # fmt: skip
     parser.option("--random", action="store_true",
-                  help="use plain random schedules instead of the strategies")  # fmt: skip
+                  help="use only plain random schedules")  # fmt: skip
     parser.option("--seed", type=whole_number(0), metavar="N",
                   help="seed from which the schedules are generated (default: random)")  # fmt: skip
     parser.option("--plant", action=OnePlant, metavar="BUG", help="enable a planted bug")

@@ -58,7 +58,10 @@ def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> 
         warm_up = each if each in stores else [*alike, *stores, each][0]
         yield Subject(name + place, base, each, warm_up, faults)
     first = [*stores, *base.operations][0]
-    for node in (model.nodes[0] for model in base.fault_models if model.nodes):
+    # The nodes of a cluster start alike, and these trials are the slowest.
+    nodes = [model.nodes[0] for model in base.fault_models if model.nodes]
+    faults = tuple((node, kinds if node in nodes else ()) for node, kinds in faults)
+    for node in nodes:
         if "crash" in dict(faults)[node]:
             yield Subject(f"recovery of {node}{place}", base, first, first, faults, node)
     if any("crash" in kinds for _, kinds in faults):

@@ -1,0 +1,90 @@
+"""Small services with everyday crash bugs, each of which hides between two I/O steps."""
+
+import asyncio
+import contextlib
+import json
+import os
+
+
+def write(path, text, *, sync=True):
+    with path.open("w") as file:
+        file.write(text)
+        file.flush()
+        if sync:
+            os.fsync(file.fileno())
+
+
+def replace(path, text, *, sync_name=True):
+    write(path.with_suffix(".new"), text)
+    path.with_suffix(".new").replace(path)
+    if sync_name:
+        directory = os.open(path.parent, os.O_RDONLY)
+        os.fsync(directory)
+        os.close(directory)
+
+
+async def serve(node, answer):
+    async def handle(reader, writer):
+        with contextlib.suppress(OSError, asyncio.IncompleteReadError):
+            while request := await reader.readuntil(b"\r\n\r\n"):
+                body = json.dumps(await answer(*request.decode().split()[1].split("/")[1:]))
+                head = f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n"
+                writer.write((head + body).encode())
+        writer.close()
+
+    server = await asyncio.start_server(handle, node.address, node.ports["http"])
+    await server.serve_forever()
+
+
+async def store(node):
+    """Keep orders in one file, which each order and each start rewrite."""
+    bugs, file, version = node.planted, node.data / "orders", node.data / "VERSION"
+    if not version.exists():
+        (write if "torn_version" in bugs else replace)(version, "1")
+        if "unsynced_files" in bugs:
+            write(node.data / "KEY", "k", sync=False)
+            write(node.data / "cache", "c", sync=False)
+        else:
+            replace(node.data / "KEY", "k")
+    assert version.read_text() == "1", "fatal: the version is unknown"
+    orders = file.read_text().split() if file.exists() else []
+    assert not orders or (node.data / "KEY").exists(), "fatal: the key is missing"
+    if orders:
+        (write if "compacts_in_place" in bugs else replace)(file, " ".join(orders))
+    elif not (node.data / "KEY").exists():
+        replace(node.data / "KEY", "k")
+
+    async def answer(command, order=None):
+        if command == "place" and (order not in orders or "no_deduplication" in bugs):
+            try:
+                save = write if "in_place" in bugs else replace
+                save(file, " ".join([*orders, order]))
+            except OSError:
+                if "ignores_errors" not in bugs:
+                    raise
+                return "OK"
+            orders.append(order)
+        return orders if command == "orders" else "OK"
+
+    await serve(node, answer)
+
+
+async def front(node):
+    """Pass each order on until the store has answered, and send heartbeats meanwhile."""
+
+    async def ask(*words):
+        while True:
+            with contextlib.suppress(OSError, asyncio.IncompleteReadError):
+                reader, writer = await asyncio.open_connection("stores", 7000)
+                with contextlib.closing(writer):
+                    writer.write(f"GET /{'/'.join(words)} HTTP/1.1\r\n\r\n".encode())
+                    head = await reader.readuntil(b"\r\n\r\n")
+                    return json.loads(await reader.readexactly(int(head.split()[-1])))
+            await asyncio.sleep(0.1)
+
+    async def beat():
+        while True:
+            await ask("ping")
+            await asyncio.sleep(0.4)
+
+    await asyncio.gather(beat(), serve(node, ask))

@@ -1,0 +1,106 @@
+"""Hunts at the failure points of a small stack, from a plan without faults to a finding."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import xml.etree.ElementTree as ET
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Planc
+
+pytestmark = pytest.mark.process
+NIGHTLY = pytest.mark.nightly
+HUNT = ("hunt", "--seed", "1", "-n", "1")
+
+
+@pytest.fixture(autouse=True)
+def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("plans").mkdir()
+    Path("planc.yaml").touch()
+    for name in ("shop.plan", "shop.py"):
+        shutil.copy(Path(__file__).with_name(name), "plans")
+
+
+def findings() -> list[Path]:
+    return sorted(each for each in Path("plans").glob("*.plan") if each.name != "shop.plan")
+
+
+def words(path: Path) -> str:
+    return " ".join(path.read_text().replace("#", "").split())
+
+
+def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Planc) -> None:
+    Path("planc.yaml").write_text("hunt: {without: [lose unsynced]}")
+
+    done = planc(*HUNT, "--points")
+
+    assert done.status == 0, done.out
+    heartbeats = 'api sends "GET /ping" to db, db answers "GET /ping" to api'
+    place = f"place: 8 of 8 points, 18 trials; not covered: {heartbeats} (the idle cluster"
+    assert place in done.out
+    assert "recovery of db: 5 of 5 points, 6 trials\n" in done.out
+    assert "start-up: 10 of 10 points, 11 trials" in done.out
+    junit = ET.parse("reports/hunted/points/junit.xml").getroot()
+    assert (junit.get("tests"), junit.get("failures")) == ("4", "0")
+    assert junit.findtext(".//testcase[@name='place']/system-out", "").startswith(place)
+    page = Path("reports/hunted/points/index.html").read_text()
+    assert page.count('data-outcome="passed"') == 8 + 5 + 10
+    assert place in Path("reports/hunt.md").read_text()
+
+
+@pytest.mark.parametrize(
+    ("bug", "fault", "backend"),
+    [
+        ("in_place", 'crash db before it writes "orders"', "sim"),
+        ("compacts_in_place", 'crash db before it writes "orders"', "sim"),
+        pytest.param("no_deduplication", "cut connections of db before it", "sim", marks=NIGHTLY),
+        pytest.param("ignores_errors", "fill disk of db before it creates", "sim", marks=NIGHTLY),
+        pytest.param("torn_version", 'crash db before it writes "VERSION"', "sim", marks=NIGHTLY),
+        pytest.param("in_place", 'crash db before it writes "orders"', "local", marks=NIGHTLY),
+    ],
+)
+def test_a_finding_names_its_step_and_is_a_regression_test(
+    planc: Planc, bug: str, fault: str, backend: str
+) -> None:
+    done = planc(*HUNT, "--points", "--first", "--plant", bug, "--on", backend)
+
+    assert done.status == 1, done.out
+    [finding] = findings()
+    assert fault in words(finding)
+    assert 'use "plans/shop.plan"' in words(finding)
+    assert "service store" not in words(finding)
+    assert ("do not claim" in words(finding)) == (bug == "ignores_errors")
+    assert 'data-outcome="failed"' in Path("reports/hunted/points/index.html").read_text()
+    assert planc("run", str(finding), "--on", backend, "--plant", bug).status == 1
+    assert planc("run", str(finding), "--on", backend).status == 0
+    assert planc("lint", str(finding)).status == 0
+
+
+@NIGHTLY
+def test_an_unsynced_file_of_the_start_is_named_and_hides_no_other_point(planc: Planc) -> None:
+    done = planc(*HUNT, "--points", "--plant", "unsynced_files")
+
+    text = words(findings()[0])
+    assert re.search(r"it is enough to lose the creation of KEY\.", text), text
+    assert "place: 8 of 8 points, 25 trials, 1 failed" in done.out
+
+
+def test_a_check_that_needs_the_whole_load_is_no_finding_and_no_pass(planc: Planc) -> None:
+    plan = Path("plans/shop.plan")
+    check = "  invariant expect call shop.orders() on fronts has count(value) > 10\n}\n"
+    plan.write_text(plan.read_text().removesuffix("}\n") + check)
+    Path("planc.yaml").write_text("hunt: {faults: [cut]}")
+
+    done = planc(*HUNT, "--points")
+
+    assert (done.status, findings()) == (3, [])
+    assert "count(value) > 10` (it fails without a fault)" in done.out
+    assert ET.parse("reports/hunted/points/junit.xml").getroot().get("failures") == "1"
+
+
+def test_the_stage_alone_takes_no_number_of_schedules(planc: Planc) -> None:
+    done = planc("hunt", "--points", "--runs", "3")
+    assert (done.status, "`--runs` has no effect" in done.err) == (2, True)

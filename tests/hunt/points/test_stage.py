@@ -1,0 +1,141 @@
+"""Tests of how the points stage attributes failures, with runs that follow simple rules."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.finding_store import FindingStore
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.points.coverage import PointCoverage
+from planc.hunt.points.reports import write_reports
+from planc.hunt.search import Search, Stage
+from planc.hunt.stats import HuntStats
+from planc.hunt.summary import exit_status
+from planc.hunt.time_budget import Budget
+from planc.hunt.trial import Trial
+from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.project.project import Project
+from planc_runtime.results.failure_points import Assignment, Exploration, Point, PointTrial
+from planc_runtime.results.failure_points import TrialOutcome as Outcome
+
+PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))
+LABELS = ("a", "b", "c")
+
+
+@pytest.fixture(autouse=True)
+def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(FindingStore, "_violated_lint_rules", lambda *_: [])
+    Path("plans").mkdir()
+    Path("planc.yaml").touch()
+    for name in ("shop.plan", "shop.py"):
+        shutil.copy(Path(__file__).with_name(name), "plans")
+
+
+class Executor:
+    """The operation writes three files. `fails` gets the trials of a cluster, `alone` a plan."""
+
+    backend, stops = "sim", 0
+
+    def __init__(self, fails: Callable[[list[PointTrial]], bool], alone: Callable[[str], bool]):
+        self.fails, self.alone = fails, alone
+
+    def run(self, trial: Trial, finding: object, cancel: object) -> TrialResult:
+        if trial.exploration is None:
+            return FAILED if self.alone(" ".join(print_plan(trial).split())) else PASSED
+        known = trial.exploration.model_copy(update={"batch": [], "is_verified": False}, deep=True)
+        if not (known.is_traced or known.assignment.recovering or known.assignment.is_first_start):
+            known.points = [Point(node="db", verb="writes", label=each) for each in LABELS]
+            known.trials = [crash(point) for point in range(len(LABELS))]
+        known.is_traced = True
+        for each in known.untried:
+            known.batch.append(each.point)
+            if self.fails([known.trials[index] for index in known.batch]):
+                return replace(FAILED, exploration=known)
+            each.outcome = Outcome.PASSED
+        known.is_verified = True
+        return replace(PASSED, exploration=known)
+
+
+def crash(point: int, outcome: Outcome = Outcome.NOT_TRIED) -> PointTrial:
+    return PointTrial(point=point, kind="crash", moment="before", target="db", outcome=outcome)
+
+
+def hunt(executor: Executor, *stages: Stage, runs: int | None = None) -> HuntStats:
+    project = Project.find()
+    bases, store = (
+        load_base_scenarios(project, ["plans/shop.plan"]),
+        FindingStore(project, None, ""),
+    )
+    search = Search(bases, executor, store, 1, None, (), Budget(runs), None, stages)
+    return search.run(1, lambda _: None, lambda _: None)
+
+
+def outcomes(stats: HuntStats) -> list[str]:
+    return [each.outcome for each in stats.points[0].trials]
+
+
+def test_a_failure_that_no_new_cluster_repeats_is_neither_a_finding_nor_a_pass() -> None:
+    stats = hunt(Executor(lambda batch: batch[-1].point == 1, lambda _: False), Stage.POINTS)
+    assert outcomes(stats) == ["passed", "inconclusive", "passed"]
+    assert (stats.findings, exit_status(stats)) == ([], 3)
+
+
+def test_a_late_violation_is_blamed_on_the_trial_that_caused_it() -> None:
+    def fails(batch: list[PointTrial]) -> bool:
+        return batch[0].point == 0 and (batch[0].is_patient or len(batch) == 3)
+
+    stats = hunt(Executor(fails, lambda text: 'writes "a"' in text), Stage.POINTS)
+    assert outcomes(stats) == ["failed", "passed", "passed"]
+
+
+def test_damage_that_only_the_next_crash_reveals_is_found_with_a_second_crash() -> None:
+    def fails(batch: list[PointTrial]) -> bool:
+        return [each.point for each in batch[-2:]] == [0, 1]
+
+    def alone(text: str) -> bool:
+        return 'writes "a"' in text and "when db.running" in text
+
+    stats = hunt(Executor(fails, alone), Stage.POINTS)
+    assert (outcomes(stats), len(stats.findings)) == (["failed", "passed", "passed"], 1)
+
+
+@pytest.mark.parametrize("has_point", [True, False])
+def test_a_failure_of_the_opening_waits_for_a_point_that_explains_it(has_point: bool) -> None:
+    def alone(text: str) -> bool:
+        return "crash db for 500ms" in text or (has_point and 'writes "b"' in text)
+
+    executor = Executor(lambda batch: has_point and batch[-1].point == 1, alone)
+    [finding] = hunt(executor, *Stage, runs=4).findings
+    assert ('before it writes "b"' in finding.plan.text) == has_point
+
+
+def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path: Path) -> None:
+    labels = ("a", "b", "<script>")
+    known = Exploration(
+        assignment=Assignment(loop_line=1, workload="w", warm_up="v", faults={}, seconds=1),
+        is_traced=True,
+        points=[Point(node="db", verb="writes", label=each) for each in labels],
+        trials=[
+            *(crash(point, Outcome.PASSED) for point in (0, 1)),
+            crash(1),
+            crash(2, Outcome.NOT_REACHED),
+        ],
+        blind_spots=["TLS from api to billing"],
+    )
+    coverage = PointCoverage("place", known)
+
+    assert coverage.statement() == (
+        "place: 1 of 3 points, 2 trials; not covered: TLS from api to billing; "
+        'db writes "b" (the hunt ended first); db writes "<script>" (not reached)'
+    )
+    write_reports(tmp_path / "out", [coverage], is_required=True)
+    page = (tmp_path / "out/index.html").read_text()
+    assert (page.count('data-outcome="untried"'), "<script>" in page) == (2, False)
+    assert 'type="inconclusive"' in (tmp_path / "out/junit.xml").read_text()
