@@ -11,11 +11,13 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.lost_files import describe_lost_files
 from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
+from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
-from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, TrialResult, TrialViolation
-from planc.hunt.unclaimed_faults import unclaimed_needs
+from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, UNFINISHED, TrialResult, TrialViolation
+from planc.hunt.unclaimed_faults import unclaimed_needs, with_claimed_faults
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
@@ -33,9 +35,11 @@ _STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
 """The limits for a real stack, which is slow to start. Replays continue until one has failed."""
 _RUNAWAY_SHRINK_RUNS = 5
 """Each failing run of a livelock spends the whole budget of a run."""
+_NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
+"""The limits on the runs that look for the files whose loss matters."""
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
-_UNFINISHED = ("interrupted", NOT_STARTED)
+_NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
 
 
@@ -89,20 +93,28 @@ class _Confirmation:
         self._consequences = result.violations
         self._outcomes: dict[Trial, bool] = {}
         self._is_real_stack = trial.base.is_stack and not confirmer.deterministic
+        self._is_triggered = trial.script is not None
         self._is_cut_short = False
         self._catches = False
+        self._is_need_proven = self._is_triggered
+        """Whether the final schedule has passed with claimed faults in place of unclaimed ones."""
 
     def finish(self) -> Finding:
-        draft = self._format([_NOT_SHRUNK])
+        draft = self._format([_NOT_CONTROLLED if self._is_triggered else _NOT_SHRUNK])
         self._store.save(draft)
         if self._violation.text == RUN_ENDS:
             self._is_cut_short = True
             notes = ["It is neither shrunk nor replayed, because each run would take as long."]
+        elif self._is_triggered:
+            # It has one fault and one client already, and milder faults at its step have passed.
+            notes = [*self._control_with_other_triggers(), *self._control_without_faults()]
+            notes += [*self._describe_lost_files(), *self._describe_replays()]
         else:
             notes = [*self._shrink()]
+            self._control_with_claimed_faults()
             notes += self._control_without_bug()
             notes += self._control_without_faults()
-            notes += self._describe_replays()
+            notes += [*self._describe_lost_files(), *self._describe_replays()]
         finding = self._format(notes, draft)
         self._store.save(finding, replacing=draft)
         return finding
@@ -111,7 +123,9 @@ class _Confirmation:
         trial, result = self._trial, self._result
         violation = result.reproduced(self._violation) or self._violation
         if needs := unclaimed_needs(trial, result):
-            notes = [f"It needs {needs}, which the plans do not claim to tolerate.", *notes]
+            label = f"It needs {needs}, which the plans do not claim to tolerate."
+            unproven = f"It has {needs}. The hunt could not check whether the failure needs that."
+            notes = [label if self._is_need_proven else unproven, *notes]
         notes = [*notes, self._remark] if self._remark else notes
         path = self._store.reserve_path(trial, violation, draft)
         timeline = (_TIMELINE_HEADING, *result.timeline) if result.timeline else ()
@@ -127,6 +141,11 @@ class _Confirmation:
     def _shrink(self) -> Iterator[str]:
         trial = self._trial
         with suppress(_ShrinkingEndedError):
+            # A violation may come late, so the schedule before is a suspect too.
+            for alone in (replace(trial, earlier=()), *trial.earlier[-1:]) if trial.earlier else ():
+                if self._fails(alone):
+                    trial = alone
+                    break
             is_slow = self._is_real_stack or self._violation.is_runaway
             if is_slow and self._violation.check not in trial.base.load_checks:
                 isolate_faults(trial, self._fails)
@@ -161,7 +180,7 @@ class _Confirmation:
         # runs are cheap.
         reserve = 1 + bool(original.planted_bug) + 2 * self._confirmer.deterministic
         result = self._attempt(candidate, None, reserve)
-        if result.verdict in _UNFINISHED:
+        if result.verdict in UNFINISHED:
             self._is_cut_short = True
             raise _ShrinkingEndedError
         within_limit = result.excess_down <= self._result.excess_down
@@ -186,19 +205,31 @@ class _Confirmation:
     def _run_as_finding(self, trial: Trial, reserve: int = 0) -> TrialResult:
         return self._attempt(trial, self._store.unsaved(trial), reserve)
 
+    def _describe_lost_files(self) -> Iterator[str]:
+        runs = iter(
+            range(_NARROWING_RUNS if self._confirmer.deterministic else _REAL_NARROWING_RUNS)
+        )
+
+        def fails(candidate: Trial) -> bool:
+            has_runs = next(runs, None) is not None
+            return has_runs and self._reproduces(self._attempt(candidate, None, reserve=1))
+
+        if changes := self._result.rolled_back:
+            yield describe_lost_files(self._trial, changes, fails)
+
     # --- replays ----------------------------------------------------------------------------------
 
     def _replay(self, count: int, reserve: int = 0) -> list[bool]:
         """Return for each replay that could finish whether it failed."""
         outcomes: list[bool] = []
         while len(outcomes) < count:
-            if (result := self._run_as_finding(self._trial, reserve)).verdict in _UNFINISHED:
+            if (result := self._run_as_finding(self._trial, reserve)).verdict in UNFINISHED:
                 break
             outcomes.append(self._reproduces(result))
         return outcomes
 
     def _describe_replays(self) -> Iterator[str]:
-        enough = _STACK_REPLAYS if self._is_real_stack else REPLAYS
+        enough = _STACK_REPLAYS if self._is_real_stack or self._is_triggered else REPLAYS
         enough = _SIM_REPLAYS if self._confirmer.deterministic else enough
         enough = 1 if self._violation.is_runaway else enough
         outcomes = self._replay(1)
@@ -221,11 +252,40 @@ class _Confirmation:
 
     # --- controls ---------------------------------------------------------------------------------
 
+    def _control_with_claimed_faults(self) -> None:
+        """Try the shrunk schedule again without its unclaimed faults, before they are blamed."""
+        for candidate in with_claimed_faults(self._trial):
+            if self._outcomes.get(candidate) is False:
+                continue
+            result = self._attempt(candidate, None, reserve=1)
+            if result.verdict in UNFINISHED:
+                return
+            if self._reproduces(result):
+                self._trial, self._result = candidate, result
+                break
+        self._is_need_proven = not (self._is_cut_short and self._result.excess_down)
+
+    def _control_with_other_triggers(self) -> list[str]:
+        """Run without the planted bug. If that lacks the step, find a trigger that both reach."""
+        notes, original = [*self._control_without_bug()], (self._trial, self._result)
+        if self._catches or self._trial.planted_bug is None:
+            return notes
+        for other in self._trial.alternatives:
+            if self._reproduces(result := self._run_as_finding(other, reserve=1)):
+                self._trial, self._result = other, result
+                other_notes = [*self._control_without_bug()]
+                if self._catches:
+                    step = SyntaxPrinter(original[0].base.sources).one_line
+                    found = step(original[0].schedule[0].statements[0])
+                    return [f"The hunt found it with `{found}`.", *other_notes]
+        self._trial, self._result = original
+        return notes
+
     def _control_without_bug(self) -> Iterator[str]:
         trial, bug = self._trial, self._trial.planted_bug
         if bug is None:
             return
-        is_slow = self._is_real_stack or self._violation.is_runaway
+        is_slow = self._is_real_stack or self._violation.is_runaway or self._is_triggered
         verdicts = []
         for offset in range(1 if is_slow else _CONTROL_RUNS):
             control = replace(trial, planted_bug=None, seed=trial.seed + offset)
@@ -244,8 +304,8 @@ class _Confirmation:
 
     def _control_without_faults(self) -> Iterator[str]:
         trial = self._trial
-        if trial.schedule != trial.operator_actions:
-            control = replace(trial, schedule=trial.operator_actions)
+        if trial.earlier or trial.schedule != trial.operator_actions:
+            control = replace(trial, schedule=trial.operator_actions, earlier=())
             result = self._run_as_finding(control)
             if not self._reproduces(result):
                 yield f"Control: without faults, {_describe_verdict(result.verdict)}."
@@ -255,7 +315,7 @@ class _Confirmation:
 
 
 def _describe_verdict(verdict: str) -> str:
-    if verdict in _UNFINISHED:
+    if verdict in UNFINISHED:
         return "it was not run, because the hunt ended"
     descriptions = {"passed": "it passes", "failed": "it fails in another way"}
     return descriptions.get(verdict, "the run is inconclusive")
