@@ -218,6 +218,7 @@ _OTHER_PAGES = (
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
     "[power cuts](power-cuts.md)",
+    "[faults at a step](triggers.md)",
     "[HTTP](http.md), [sessions and flows](sessions.md), [streams](streams.md)",
     "[Python](python.md)",
 )

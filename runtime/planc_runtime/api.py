@@ -72,6 +72,7 @@ from planc_runtime.plan.builtin_functions import (
     unique_key,
     upper,
     url,
+    without,
 )
 from planc_runtime.plan.call_conditions import answers, fails, succeeds, times_out
 from planc_runtime.plan.compose_reference import compose
@@ -156,6 +157,7 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Expr, let, var
 from planc_runtime.plan.fault_builders import (
+    at_step,
     bridge,
     corrupt,
     corrupt_messages,
@@ -296,6 +298,7 @@ __all__ = [
     "any_",
     "any_of",
     "appears",
+    "at_step",
     "availability",
     "availability_over_time",
     "base64",
@@ -522,6 +525,7 @@ __all__ = [
     "version",
     "weight",
     "when",
+    "without",
     "workload",
     "zone",
 ]

@@ -25,6 +25,7 @@ from planc.emit.python_tree import (
 )
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import literal
+from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.operation_semantics import infer_from_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
@@ -197,7 +198,7 @@ class Declarations:
 
     def client(self, node: m.Client) -> list[Argument]:
         args = [Argument(Constant(node.name)), constant("over", node.over)]
-        if node.over in ("python", "exec"):
+        if node.over in ("python", "exec") or node.folder == BUNDLED_FOLDER:
             args.append(constant("folder", node.folder))
         args += constants({"python": node.python, "port": node.port})
         args += self.exprs.options(program=node.program.command if node.program else None)

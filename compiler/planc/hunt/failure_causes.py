@@ -14,7 +14,7 @@ from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
-from planc_vocabulary.hunt_faults import DELAY_KINDS
+from planc_vocabulary.hunt_faults import DELAY_KINDS, DISK_ERRORS
 
 _FAMILIES = {
     # These faults all cause timeouts, so most bugs that one of them triggers respond to the others.
@@ -22,10 +22,12 @@ _FAMILIES = {
     **dict.fromkeys(DOWN_KINDS, ("down",)),
     **dict.fromkeys(("skew", "jump", "drift"), ("clock",)),
     **dict.fromkeys(("duplicate", "reorder"), ("order",)),
+    **dict.fromkeys(DISK_ERRORS, ("disk error",)),
     "lose_unsynced": ("down", "power cut"),
     "start": (),
 }
 _EXCESS = "too many nodes down"
+_UNFLUSHED = "unsynced files of the start"
 
 
 @dataclass(frozen=True)
@@ -37,6 +39,7 @@ class Cause:
     families: frozenset[str]
     consequences: frozenset[ViolationKey] = frozenset()
     """The other checks that fail in the shrunk schedule."""
+    is_triggered: bool = False
 
     def covers(self, violation: TrialViolation) -> bool:
         return violation.key == self.violation.key or violation.key in self.consequences
@@ -54,7 +57,11 @@ def families_in(statements: object) -> frozenset[str]:
 
 
 def families_of(trial: Trial, result: TrialResult) -> frozenset[str]:
-    families = families_in(tuple(each.statements for each in trial.schedule))
+    families = families_in(
+        tuple(e.statements for each in (*trial.earlier, trial) for e in each.schedule)
+    )
+    if "power cut" in families and not trial.is_flushed:
+        families |= {_UNFLUSHED}
     return families | {_EXCESS} if result.excess_down else families
 
 
@@ -65,7 +72,7 @@ def without_triggers(trial: Trial, causes: Collection[Cause]) -> Trial | None:
     triggers = _union(each.families for each in causes)
     kept = tuple(e for e in trial.schedule if triggers.isdisjoint(families_in(e.statements)))
     has_faults = len(trial.operator_actions) < len(kept) < len(trial.schedule)
-    return replace(trial, schedule=kept) if has_faults else None
+    return replace(trial, schedule=kept, earlier=()) if has_faults else None
 
 
 def _union(sets: Iterable[frozenset[str]]) -> frozenset[str]:

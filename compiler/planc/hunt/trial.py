@@ -5,11 +5,21 @@ and a seed.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
 from planc.syntax import nodes as n
+from planc_runtime.results.failure_points import Exploration
 from planc_vocabulary.simulator_versions import CURRENT
+
+
+class FaultScript(NamedTuple):
+    """The statements that inject a triggered fault, and those that bring its effects to light."""
+
+    at_start: tuple[n.Node, ...] = ()
+    during_load: tuple[n.Node, ...] = ()
+    after_load: tuple[n.Node, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -28,6 +38,20 @@ class Trial:
     """The kind of fault that was tried although the plans do not claim to tolerate it."""
     stop_at: n.Node | None = field(default=None, compare=False)
     """The only check of interest. A run on real servers ends as soon as it has failed."""
+    earlier: tuple[Trial, ...] = ()
+    """The schedules that run before it in the same cluster, each with the load and the checks."""
+    script: FaultScript | None = None
+    """If it is set, it is printed in place of the schedule, which holds only its fault."""
+    is_flushed: bool = False
+    """Whether it begins by making all that the nodes wrote during their start durable."""
+    alternatives: tuple[Trial, ...] = field(default=(), compare=False)
+    """The same trial with other triggers for the same place."""
+    exploration: Exploration | None = field(default=None, compare=False)
+    """If it is set, the last two loads and the checks are repeated once for each failure point."""
+
+    @property
+    def is_at_points(self) -> bool:
+        return self.script is not None or self.exploration is not None
 
     @property
     def operator_actions(self) -> Schedule:
