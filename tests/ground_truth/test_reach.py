@@ -14,6 +14,9 @@ CLIENT = """read(k) GET "/read/{k}" returns json.value
   oversold() GET "/oversold" returns json.value
   put(k, v) PUT "/put/{k}" json { value: v }
   fetch(k) GET "/get/{k}" returns json.value
+  mine(k) as read GET "/own/{k}" returns json.value
+  swap() POST "/swap"
+  whole() as read_all GET "/whole" returns json.value
   own(k, v) flow {
     call put(k, v)
     let found = call fetch(k)
@@ -75,6 +78,34 @@ def test_flows_that_read_their_own_value_overlap_on_different_keys(tmp_path):
 
 
 @pytest.mark.parametrize(
+    ("defect", "mix"), [("mixes_keys", "mine 100%"), ("tears", "swap 50%, whole 50%")]
+)
+def test_bursts_also_spread_over_keys_and_over_time(tmp_path, defect, mix):
+    load, body = (
+        f"clients 4\n rate 50/s\n mix {mix}",
+        "run traffic for 6s\n expect error rate == 0%",
+    )
+
+    assert run(tmp_path, "healthy", load, body).verdict == "passed"
+    assert run(tmp_path, defect, load, body).verdict == "failed"
+
+
+def test_a_node_that_fails_after_the_fault_of_another_has_not_recovered(tmp_path):
+    body = f"{CRASH}\n expect recovery after each fault < 3s"
+
+    summary = run(tmp_path, "never_reconnects", PAGES, body, nodes=3)
+
+    assert "n2 failed every request" in summary.because
+
+
+@pytest.mark.parametrize(("target", "verdict"), [("store", "inconclusive"), ("n2", "failed")])
+def test_a_call_must_reach_the_new_version(tmp_path, target, verdict):
+    body = f"upgrade n2 with param version = 2\n expect call api.page() on {target} has code == 200"
+
+    assert run(tmp_path, "bad_version", PAGES, body, nodes=2).verdict == verdict
+
+
+@pytest.mark.parametrize(
     ("behaviour", "measure", "verdict"),
     [
         ("limits", "availability == 100%", "passed"),
@@ -91,7 +122,7 @@ def test_bursts_do_not_distort_a_measure(tmp_path, behaviour, measure, verdict):
     assert summary.reach[0].count > 5
 
 
-def test_a_scenario_that_only_measures_has_no_bursts(tmp_path):
+def test_a_scenario_that_only_measures_speed_has_no_bursts(tmp_path):
     body = "run traffic for 2s\n expect max latency < 20ms"
 
     summary = run(tmp_path, "serial", f"{COUNTERS}\n rate 50/s", body)

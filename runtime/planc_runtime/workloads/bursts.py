@@ -1,14 +1,16 @@
 """Bursts: operations of a load that are sent together, so that they can provoke a race.
 
 Evenly spaced requests reach a fast service one at a time, and random keys seldom meet. An operation
-that changes data therefore sometimes takes the next ones with it, on the same key. They are sent
-early instead of being added, so the rate and the mix stay as declared, and the service has caught
-up when the following operation is due.
+therefore sometimes takes the next ones with it, mostly on the same key. They are sent early instead
+of being added, so the rate and the mix stay as declared, and the service has caught up when the
+following operation is due.
 """
 
 from __future__ import annotations
 
+import itertools
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -30,6 +32,26 @@ _REFUSALS = frozenset(
 _BUSY = frozenset({429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE"})
 
 
+class _Style(NamedTuple):
+    same_key: bool
+    stagger: float = 0.0
+    """The part of an operation's duration over which the others begin."""
+    reads_lead: bool = False
+
+
+_TOGETHER, _SPREAD = _Style(same_key=True), _Style(same_key=False, reads_lead=True)
+_STYLES = (
+    _TOGETHER,
+    _Style(same_key=True, stagger=0.75),
+    _SPREAD,
+    _TOGETHER,
+    _Style(same_key=True, stagger=0.4, reads_lead=True),
+)
+"""Simultaneous writes lose updates. A read within a write sees half of it, a write within a read
+leaves a stale cache, and operations on different keys meet in state that requests share.
+"""
+
+
 @dataclass(slots=True)
 class Member:
     """An operation of a burst. Its process and its time identify it in a merged history."""
@@ -37,11 +59,14 @@ class Member:
     process: int
     invoked: float
     in_flight: bool = True
+    seconds: float = 0.0
+    """The time until it succeeded."""
     refused: bool = False
     """True if the service turned it away, as it may do with a simultaneous request."""
 
-    def ended(self, reply: Reply) -> None:
+    def ended(self, reply: Reply, now: float) -> None:
         self.in_flight = False
+        self.seconds = now - self.invoked if reply.succeeded else 0.0
         is_definite = reply.outcome is Outcome.FAIL or reply.fields.get("status") in _BUSY
         self.refused = is_definite and reply.reply_class in _REFUSALS
 
@@ -64,6 +89,10 @@ class Bursts:
         self._open: list[GeneratedOperation] = []
         self._leader = Member(0, 0.0, in_flight=False)
         self._size = self._wait = self._followers = self._owed_alone = 0
+        self._styles = itertools.cycle(_STYLES if generator.changes_data else (_SPREAD,))
+        self._style, self._next_style = _SPREAD, next(self._styles)
+        self.pause = 0.0
+        """Seconds after which the next operation of the open burst should follow."""
 
     @property
     def wants_more(self) -> bool:
@@ -86,26 +115,32 @@ class Bursts:
         self._owed_alone += overwrites if overwrites > 1 and self._shares_key else 0
         self._open = []
         op, is_free = self._generator.draw(process)
+        reads = op[0].meaning.verb in READING_VERBS
         is_alone = self._owed_alone > 0 and op[0].meaning.verb in _OVERWRITES
-        if not is_free or op[0].meaning.verb in READING_VERBS or self._wait > 0 or is_alone:
+        if not is_free or (reads and not self._next_style.reads_lead) or self._wait > 0 or is_alone:
             self._wait -= 1
             self._owed_alone -= is_alone
             return op, None
-        self._open, self._leader = [op], Member(process, now)
+        self._style, self._next_style = self._next_style, next(self._styles)
         self._size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
+        self.pause = self._style.stagger * self._leader.seconds / (self._size - 1 or 1)
+        self._open, self._leader = [op], Member(process, now)
         self._wait = _SPARSE if self._shape.measured else 1
-        self._log.contends |= self._shares_key
+        self._log.contends |= self._shares_key and not reads
         return op, self._leader
 
     @property
     def _shares_key(self) -> bool:
-        return self._shape.same_key and not self._generator.is_filling_keys
+        may_share = self._shape.same_key and not self._generator.is_filling_keys
+        return may_share and self._style.same_key
 
     def _follower(self, process: int, now: float) -> tuple[GeneratedOperation, Member]:
-        self._followers += 1
         if self._shares_key:
             # A lost update needs two writes, which a mix of mostly reads would seldom bring.
-            op = self._generator.rival(self._open[0], process, twin=self._followers % 2 == 1)
+            changes = self._open[0][0].meaning.verb not in READING_VERBS
+            self._followers += changes
+            twin = changes and self._followers % 2 == 1
+            op = self._generator.rival(self._open[0], process, twin=twin)
         else:
             op = self._generator.neighbour(self._open, process)
         self._open.append(op)

@@ -223,7 +223,14 @@ class Client:
         self._run.load.sent += 1
         self._send(kind.name, args, now)
         if bursts is not None and bursts.wants_more:
-            self._scheduler.hurry(bursts, now)
+            if bursts.pause:
+                asyncio.get_running_loop().call_later(bursts.pause, self._hurry, bursts)
+            else:
+                self._scheduler.hurry(bursts, now)
+
+    def _hurry(self, bursts: Bursts) -> None:
+        if bursts.wants_more and not self._run.done.done():
+            self._scheduler.hurry(bursts, self._clock())
 
     def _return_home(self, homing: ReturnsHome, now: float) -> None:
         """Go back to a recovered node as a new session, since a sticky one would have stayed."""
@@ -331,7 +338,7 @@ class Client:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
             if self._member is not None:
-                self._member.ended(_OK)
+                self._member.ended(_OK, now)
             if self._needs_replies:
                 self._run.arguments.ended(self._op, self._process, Reply(Outcome.OK, value))
             self._scheduler.idle(self, now)
@@ -356,7 +363,7 @@ class Client:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
             if self._member is not None:
-                self._member.ended(reply)
+                self._member.ended(reply, now)
             if self._needs_replies:
                 run.arguments.ended(self._op, self._process, reply)
             if outcome is Outcome.UNKNOWN:

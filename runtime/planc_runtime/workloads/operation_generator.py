@@ -31,7 +31,7 @@ from planc_runtime.workloads.operation_rules import (
 from planc_runtime.workloads.spec import IN_TURN, KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_runtime.workloads.value_pool import ValuePool
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
-from planc_vocabulary.operation_verbs import STEPS, canonical_verb
+from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
 
 _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""
@@ -72,6 +72,7 @@ class OperationGenerator:
         self.kind = _chooser(kinds, shares, rng.random)
         """Returns the kind of the next operation."""
         self._by_verb = {k.meaning.verb: k for k in reversed(kinds) if spec.mix[k.name]}
+        self.changes_data = not READING_VERBS.issuperset(self._by_verb)
         self._elements: ReservedElements | None = None
         self._rules = list(self._rules_for(spec, clock))
         swaps = any("old" in k.meaning.roles for k in kinds)
@@ -108,6 +109,8 @@ class OperationGenerator:
             op = kind, (self._transaction(keys),)
         else:
             op = kind, self._arguments_on(keys[0], kind.name, kind.meaning, process)
+            if twin and "target" in kind.meaning.roles and self._rng.random() < 0.5:
+                op = _reversed(leader, op)
         for rule in self._rules:
             op = rule.adjust_rival(op, process)
         return op
@@ -243,6 +246,14 @@ class OperationGenerator:
             f = self._steps[min(at, len(self._steps) - 1)]
             steps.append([f, key, None if f == "r" else next(self._values)])
         return steps
+
+
+def _reversed(transfer: GeneratedOperation, other: GeneratedOperation) -> GeneratedOperation:
+    """Return a transfer in the opposite direction, which takes the same locks in another order."""
+    roles = transfer[0].meaning.roles
+    given = dict(zip(roles, transfer[1], strict=True))
+    ends = {"key": given["target"], "target": given.get("key", given["target"])}
+    return other[0], tuple(ends.get(role, arg) for role, arg in zip(roles, other[1], strict=True))
 
 
 def _keys_of(op: GeneratedOperation) -> list[str]:

@@ -27,6 +27,8 @@ class Contended(Service):
             if time.monotonic() - self.last < 0.01:
                 return Status(429)
             self.last = time.monotonic()
+        if self.has("never_reconnects") and self.node.index == 2 and self.elapsed() > 1.2:
+            return Status(503)
         if self.has("flaky") and self.requests % 10 == 0:
             return Status(429)
         if self.has("serial"):
@@ -56,6 +58,20 @@ class Contended(Service):
 
     async def on_oversold(self, _):
         return self.sold - len(self.values)
+
+    async def on_own(self, key):
+        self.values["current"] = key
+        await asyncio.sleep(WORK)
+        return Status(500) if self.has("mixes_keys") and self.values["current"] != key else key
+
+    async def on_swap(self, _):
+        await asyncio.sleep(WORK)
+        self.sold += 1
+        await asyncio.sleep(WORK)
+        self.sold -= 1
+
+    async def on_whole(self, _):
+        return Status(500) if self.has("tears") and self.sold else 0
 
     async def on_put(self, key, value):
         self.values["all" if self.has("shares_state") else key] = value

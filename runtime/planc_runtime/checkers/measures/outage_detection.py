@@ -220,18 +220,19 @@ def _kinds(operations: Sequence[Operation], timeline: Timeline) -> dict[str, lis
 
 
 def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> str | None:
-    """Return a target of a fault that kept failing every request long after it was healed.
+    """Return a node that kept failing every request long after a fault was healed.
 
-    That is a defect only if all nodes served requests before, since a former leader may refuse
-    permanently.
+    The fault may have hit the node or its dependency. That is a defect only if all nodes served
+    requests before, since a former leader may refuse permanently.
     """
     first = min(each.start for each in timeline.faults)
     before = [o for o in whole.operations if o.node and (o.completed or inf) < first]
     serving = {o.node for o in before if o.served}
     if len(serving) < 2 or any(o.node not in serving for o in before):
         return None
-    for node in filter(serving.__contains__, fault.targets):
-        ends = (each.end for each in timeline.faults if node in each.targets)
+    for node in sorted(filter(None, serving)):
+        is_target = node in fault.targets
+        ends = (each.end for each in timeline.faults if node in each.targets or not is_target)
         healed = max(inf if end is None else end for end in ends)
         requests = [o for o in whole.operations if o.node == node and o.invoked > healed]
         is_lasting = len(requests) >= _MIN_FAILURES and requests[-1].invoked > healed + _STARTUP

@@ -134,8 +134,11 @@ def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
 def _records_all_calls(config: ScenarioConfig, client: Client, name: str) -> bool:
     referenced_names = config.declaration.body.__code__.co_names
     operation = client.operations.get(name)
-    known = operation is not None and operation.meaning.verb in VERBS
-    return known and "history" in referenced_names and "run" not in referenced_names
+    # A built-in property has no model for other verbs, but the plan's own function may.
+    is_usable = operation is not None and (
+        operation.meaning.verb in VERBS or {"is_", "is_not"}.isdisjoint(referenced_names)
+    )
+    return is_usable and "history" in referenced_names and "run" not in referenced_names
 
 
 def _concerns_a_load(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc_runtime.engine.loads.flow_expectations import flow_checks
+from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.plan.entities import Workload
@@ -31,12 +31,12 @@ def seeks_conditions(config: ScenarioConfig) -> bool:
 def burst_shape(
     config: ScenarioConfig, workload: Workload, spec: LoadSpec, seconds: float | None
 ) -> BurstShape | None:
-    """Return the bursts of a load, or None if its scenario only measures it."""
+    """Return the bursts of a load, or None if its scenario only measures speed."""
     names = names_in(config.declaration.body)
     checked_flows = {name for name, _ in flow_checks(workload)}
     measured = not _MEASURES.isdisjoint(names)
-    examines_data = bool(checked_flows) or not _OF_DATA.isdisjoint(names)
-    if spec.clients < 2 or not seeks_conditions(config) or (measured and not examines_data):
+    shows_races = bool(checked_flows) or not names.isdisjoint(_OF_DATA | ERROR_MEASURES)
+    if spec.clients < 2 or not seeks_conditions(config) or (measured and not shows_races):
         return None
     if any(_reads_own_value(spec, name) for name in checked_flows):
         size = min(_SIZE, spec.clients, spec.keys.count)

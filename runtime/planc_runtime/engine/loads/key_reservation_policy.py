@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from planc_runtime.engine.loads.burst_policy import seeks_conditions
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -58,6 +59,9 @@ class ReservedKeys:
             return spec
         body = self.config.declaration.body
         durable = not _DURABILITY.isdisjoint(names_in(body))
+        if "replicas-equal" in strings_in(body) and fault_kinds_in(body):
+            # Later writes would repair what a replica has missed during a fault.
+            durable |= seeks_conditions(self.config)
         restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
         expected = strings_in(body) if restarts else set()
         spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))

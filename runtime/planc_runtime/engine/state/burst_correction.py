@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -15,9 +16,15 @@ from planc_runtime.workloads.bursts import Member
 
 
 def without_contention(
-    history: History, pairs: Sequence[tuple[Member, Member]], faults: Sequence[Period]
+    history: History,
+    pairs: Sequence[tuple[Member, Member]],
+    faults: Sequence[Period],
+    blocks: Sequence[float],
 ) -> History:
-    """Return a history in which no operation of a pair has waited for, or lost to, the other."""
+    """Return a history in which no operation of a pair has waited for, or lost to, the other.
+
+    `blocks` are the start times of the loads, which may differ in rate and so in their errors.
+    """
     members = {(each.process, each.invoked): each for pair in pairs for each in pair}
     found: dict[tuple[int, float], Operation] = {}
     ordinary_errors = set()
@@ -27,25 +34,34 @@ def without_contention(
         elif not (o.succeeded or kind_of(o) == REQUEST) and not overlaps_any(
             o.invoked, o.completed or o.invoked, faults
         ):
-            ordinary_errors.add((o.workload, o.error))
+            ordinary_errors.add((bisect(blocks, o.invoked), o.workload, o.error))
     corrected: dict[int, Operation] = {}
     for pair in pairs:
         both = [found[key] for each in pair if (key := (each.process, each.invoked)) in found]
         if len(both) < 2:
             continue
         winner, loser = sorted(both, key=lambda o: (not o.succeeded, o.completed or 0.0))
-        if winner.succeeded and loser.succeeded:
+        if not winner.succeeded:
+            continue
+        # An error that single requests get as well is not caused by the burst.
+        is_ordinary = (
+            bisect(blocks, loser.invoked),
+            loser.workload,
+            loser.error,
+        ) in ordinary_errors
+        if loser.succeeded:
             corrected[id(loser)] = _without_wait(loser, winner)
-        # A refusal that single requests get as well is not caused by the burst.
-        elif (
-            winner.succeeded
-            and members[loser.process, loser.invoked].refused
-            and (loser.workload, loser.error) not in ordinary_errors
-        ):
-            corrected[id(loser)] = replace(
-                loser, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ACCEPTED
-            )
+        elif not is_ordinary and _lost_to(winner, loser, members[loser.process, loser.invoked]):
+            served = replace(loser, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ACCEPTED)
+            corrected[id(loser)] = _without_wait(served, winner)
     return History([corrected.get(id(o), o) for o in history])
+
+
+def _lost_to(winner: Operation, loser: Operation, member: Member) -> bool:
+    """Return whether an operation was turned away, or had no time left after the other one."""
+    if loser.reply_class is ReplyClass.TIMEOUT:
+        return (loser.latency or 0.0) < 2 * (winner.latency or 0.0)
+    return member.refused
 
 
 def _without_wait(later: Operation, earlier: Operation) -> Operation:

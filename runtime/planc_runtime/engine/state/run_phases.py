@@ -54,7 +54,8 @@ class RunPhases:
         pairs = [p for b in self.measured_blocks for load in b.loads for p in load.bursts.pairs]
         if not pairs:
             return self._history_of_loads()
-        return without_contention(self._history_of_loads(), pairs, fault_periods(self._faults))
+        faults, starts = fault_periods(self._faults), [block.start for block in self.blocks]
+        return without_contention(self._history_of_loads(), pairs, faults, starts)
 
     def _history_of_loads(self) -> History:
         if self.since == -math.inf and not self._oplog.has_steps:

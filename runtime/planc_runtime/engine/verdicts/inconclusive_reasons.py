@@ -71,7 +71,9 @@ class InconclusiveReasons:
                 text = f"`{record.name}` had no effect: {record.effect}"
                 yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
         yield from self._unanswered_workloads()
-        if self.rejected_load.tested_nothing(self.recorder.summary.expectations):
+        # A function of the plan that reads the history may expect every request to be refused.
+        is_judged = {"history", "python"} <= names_in(self.config.declaration.body)
+        if not is_judged and self.rejected_load.tested_nothing(self.recorder.summary.expectations):
             for text in self.rejected_load.descriptions():
                 yield Reason(kind=ResultKind.WORKLOAD_REJECTED, text=text)
         yield from self._missing_columns()

@@ -83,4 +83,5 @@ class Reach:
             *self.overlaps.counts(is_checked=is_checked),
             *self.restarted_nodes.counts(),
         ]
+        self.summary.remarks += self.restarted_nodes.remarks()
         return list(self.restarted_nodes.reasons()) if is_required else []

@@ -55,6 +55,8 @@ class RestartedNodes:
     faults: ActiveFaults
     loads: LoadRunner
     _incarnations: list[_Incarnation] = field(default_factory=list)
+    _bypassed: list[_Incarnation] = field(default_factory=list)
+    """Those that no load can reach, and whose cluster got calls that only other nodes answered."""
     _answers: Counter[str | None] = field(default_factory=Counter)
     """The answers of each node since its first restart."""
 
@@ -63,7 +65,9 @@ class RestartedNodes:
 
         A node may start so slowly that the load ends first, which must not fail a healthy system.
         """
-        self._incarnations = self._in_path(list(self._restarts(body_end)))
+        restarts = list(self._restarts(body_end))
+        self._incarnations = self._in_path(restarts)
+        self._bypassed = [each for each in restarts if self._is_bypassed(each)]
         problems: dict[ClusterNode, str] = {}
         for each in self._incarnations:
             is_up = each.until == inf and each.node.running
@@ -124,11 +128,34 @@ class RestartedNodes:
             if each.answers or (each.workload and (each.served_before or each.is_new_version))
         ]
 
+    def _is_bypassed(self, each: _Incarnation) -> bool:
+        if each.workload is not None or each.answers or "leader" in each.node.service.roles:
+            return False
+        peers = {node.name for node in self.topology.nodes_of(each.node.cluster)}
+        answered = {
+            o.node
+            for calls in self.oplog.calls.values()
+            for o in calls
+            if each.fault.record.start <= o.invoked < each.until
+        }
+        together = (f.record for f in self.faults.all if f.record.line == each.fault.record.line)
+        restarted = {name for record in together for name in record.targets}
+        return bool(answered & peers) and answered.isdisjoint(restarted)
+
+    def remarks(self) -> Iterator[str]:
+        """Yield a remark for each restarted node that the plan's calls have missed."""
+        for name in dict.fromkeys(e.node.name for e in self._bypassed if not e.is_new_version):
+            yield f"no call reached {name} after its restart; to test it, write `on {name}`"
+
     def reasons(self) -> Iterator[Reason]:
         """Yield a reason for each node, or each version, that nothing has tested."""
         tested = {
             each.fault.record.line for each in self._incarnations if each.answers or each.late
         }
+        for each in (each for each in self._bypassed if each.is_new_version):
+            name = each.node.name
+            text = f"no call reached {name} while it ran this version: write `on {name}`"
+            yield Reason(kind=ResultKind.NODE_NOT_ASKED, line=each.fault.record.line, text=text)
         for each in self._incarnations:
             name, line = each.node.name, each.fault.record.line
             if each.problem:
