@@ -70,6 +70,7 @@ from planc_runtime.plan.builtin_functions import (
     text_of,
     unbase64,
     unique_key,
+    unique_number,
     upper,
     url,
 )
@@ -513,6 +514,7 @@ __all__ = [
     "unbase64",
     "unique",
     "unique_key",
+    "unique_number",
     "upgrade",
     "upper",
     "url",

@@ -24,7 +24,7 @@ class CrossServiceResolver:
 
     def appears(self, node: n.ExpectAppears, scope: Scope) -> m.Expectation:
         selection, operation = self.selection(node.selection, scope)
-        query = self.calls.call(node.query, scope)
+        query = self.calls.call(node.query, _for_lookup(scope, operation))
         within = self.bound(node.within, scope)
         if selection is None or operation is None:
             return self.invalid(node)
@@ -36,6 +36,7 @@ class CrossServiceResolver:
             self.check_id(node.id, operation, identity)
         if query is None or identity is None:
             return self.invalid(node)
+        self.check_result(selection, operation, query)
         return m.ExpectAppears(
             span=node.span,
             selection=selection,
@@ -197,6 +198,12 @@ def check_selections(
 
 def _with_operation(scope: Scope, operation: m.Operation) -> Scope:
     return scope.inner({name: Local("word") for name in (RESULT, *operation.parameters)})
+
+
+def _for_lookup(scope: Scope, operation: m.Operation | None) -> Scope:
+    """Return the scope of the query of `appears`, in which the plan's own names come first."""
+    names = (RESULT, *operation.parameters) if operation else ()
+    return scope.inner({name: Local("word") for name in names if not scope.declares(name)})
 
 
 def _words(part: object) -> set[str]:

@@ -103,7 +103,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     oplog = OperationLog(values=UniqueCounter(first_value))
     phases = RunPhases(world.now, oplog, faults)
     observations = Observations(world.now)
-    view = ClusterView(topology, observations)
+    view = ClusterView(topology, observations, oplog.values)
     context = EvalContext(view, oplog.history, world.now, config.rng, observations.polled.wait)
     time_limit = TimeLimit()
 

@@ -225,3 +225,12 @@ class Node(Protocol):
 
     async def wait_exit(self) -> int:
         """Wait until the current incarnation exits for any reason, and return its status."""
+
+
+@runtime_checkable
+class HasPid(Protocol):
+    """A node whose processes are visible in this host's /proc."""
+
+    @property
+    def pid(self) -> int | None:
+        """The id of its first process, or None if it is not running."""

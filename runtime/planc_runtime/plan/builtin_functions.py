@@ -242,6 +242,15 @@ def _unique_key(scope: Scope, name: Any) -> str:
     return scope.system().unique_key(as_text(name))
 
 
+def unique_number() -> Expr:
+    """Return a new number at each evaluation, from the counter of the workloads' unique values."""
+    return Call("unique_number", _unique_number, (), wants_scope=True)
+
+
+def _unique_number(scope: Scope) -> int:
+    return scope.system().unique_number()
+
+
 def unbase64(x: Any) -> Expr:
     """Decode base64 to a string."""
     return Call("unbase64", _decode, (x,))

@@ -70,6 +70,9 @@ class SystemView(Protocol):
     def unique_key(self, name: str) -> str:
         """Return a name that no other run against the same system has used."""
 
+    def unique_number(self) -> int:
+        """Return a number that no workload and no earlier evaluation in the scenario has used."""
+
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         """Fetch a value that is not observed continuously, such as metric, memory or python."""
 

@@ -126,6 +126,11 @@ class DockerNode:
         )
 
     @property
+    def pid(self) -> int | None:
+        """See `HasPid`."""
+        return (self.incarnation.pid or None) if self.incarnation else None
+
+    @property
     def state(self) -> NodeState:
         if self._incarnation is None:
             return NodeState.CREATED

@@ -64,6 +64,8 @@ class NodeSnapshot:
     restarts: int = 0
     external: bool = False
     """True if an orchestrator or an operator starts and configures it."""
+    pid: int | None = None
+    """The id of its container's first process on this host, while it runs on `docker`."""
 
     def __repr__(self) -> str:
         return self.name

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -22,14 +22,17 @@ class ClusterView:
         self,
         topology: Topology,
         observations: Observations,
+        values: Iterator[int],
         readers: Mapping[str, Reader] | None = None,
     ) -> None:
         self._topology = topology
         self._observations = observations
+        self._values = values
         self._readers = dict(readers or {})
 
     def with_readers(self, readers: Mapping[str, Reader]) -> ClusterView:
-        return ClusterView(self._topology, self._observations, {**self._readers, **readers})
+        merged = {**self._readers, **readers}
+        return ClusterView(self._topology, self._observations, self._values, merged)
 
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         if what not in self._readers:
@@ -68,6 +71,9 @@ class ClusterView:
 
     def unique_key(self, name: str) -> str:
         return name + self._topology.key_suffix
+
+    def unique_number(self) -> int:
+        return next(self._values)
 
     def mock(self, name: str) -> Any:
         if name not in self._topology.mocks:

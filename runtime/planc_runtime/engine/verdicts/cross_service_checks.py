@@ -30,6 +30,7 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     ids_in,
     is_acknowledged,
     names_of,
+    uses_variables,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
 from planc_runtime.errors import StepFailed
@@ -39,7 +40,7 @@ from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.cross_service import Agrees, Appears, Operations
+from planc_runtime.plan.cross_service import RESULT, Agrees, Appears, Operations
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
@@ -141,7 +142,7 @@ class CrossServiceChecks:
         while True:
             began = self.context.now()
             is_due = is_due or began >= deadline
-            results = await self.reader.read(wanted.query)
+            results = await self._rows(wanted)
             ended = self.context.now()
             found = {
                 node: self._of_this_run(ids_in(value, wanted.id, are_records=are_records))
@@ -160,6 +161,40 @@ class CrossServiceChecks:
             pause, left = next(pauses), deadline - self.context.now()
             await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
             is_due = is_due or left <= pause
+
+    async def _rows(self, wanted: Appears) -> dict[str, Any]:
+        """Return the query's result by node. A lookup is made once for each operation."""
+        selection = wanted.operations
+        if not uses_variables(wanted.query, (RESULT, *selection.parameters)):
+            return await self.reader.read(wanted.query)
+        steps: dict[Hashable, Step] = {}
+        for operation in self._operations(selection):
+            names, used = names_of(operation, selection), list[Any]()
+            try:
+                step = bind(wanted.query, names, self.context.scope(names=names), used)
+            except Missing as missing:
+                if is_acknowledged(operation, selection.client):
+                    return {"": Unreadable(f"its arguments are not known: {missing.message}")}
+            else:
+                steps[canonical(used)] = step
+        rows: dict[str, Any] = {}
+        queue = iter(steps.values())
+        await run_concurrently(self._look_up(queue, rows) for _ in range(_CONCURRENCY))
+        return rows
+
+    async def _look_up(self, queue: Iterator[Step], rows: dict[str, Any]) -> None:
+        """Add the rows of each call to `rows`, until a call fails."""
+        for step in queue:
+            results = await self.reader.read(step)
+            for name, value in results.items():
+                # A target such as `any 1 of api` is another node in each call.
+                node = name if len(results) > 1 else ""
+                if isinstance(found := rows.setdefault(node, []), Unreadable):
+                    return
+                if isinstance(value, Unreadable) and not value.absent:
+                    rows[node] = value
+                elif value is not None and not isinstance(value, Unreadable):
+                    found += value if isinstance(value, list | tuple) else [value]
 
     def _request(self, wanted: Appears, operation: Operation) -> Request:
         scope = self.context.scope(names=names_of(operation, wanted.operations))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -74,6 +74,17 @@ def _id_of(row: Any, identity: Any, is_record: bool) -> Any:
         f"the row {show(row)} has several fields; return only the id, or name its field as in "
         f"`by {{ {next(iter(row), 'FIELD')}: {identity.describe()} }}`"
     )
+
+
+def uses_variables(step: Step, names: Collection[str]) -> bool:
+    """Return whether the arguments or the options of a step use one of some variables."""
+
+    def uses(part: Any) -> bool:
+        if isinstance(part, Expr):
+            return any(isinstance(e, Var) and e.name in names for e in subexpressions(part))
+        return isinstance(part, dict) and any(map(uses, part.values()))
+
+    return any(map(uses, (*step.arguments, dict(step.options))))
 
 
 def bind(step: Step, names: Mapping[str, Any], scope: Scope, used: list[Any]) -> Step:
