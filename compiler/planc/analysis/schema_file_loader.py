@@ -124,7 +124,9 @@ def _document(path: Path) -> Any:
         if key not in _documents:
             if len(_documents) >= _MAX_CACHED_DOCUMENTS:
                 _documents.clear()
-            _documents[key] = _yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
+            _documents[key] = (
+                parse_yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
+            )
         return _documents[key]
     except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
         text = " ".join(str(error).split())
@@ -134,7 +136,7 @@ def _document(path: Path) -> Any:
         ) from None
 
 
-def _yaml(data: bytes) -> Any:
+def parse_yaml(data: bytes) -> Any:
     import yaml
 
     class Loader(yaml.SafeLoader):

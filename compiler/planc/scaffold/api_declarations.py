@@ -1,72 +1,149 @@
-"""Printer of the client, the workload and the recovery checks for one OpenAPI file."""
+"""Printer of the client, the workloads and the checks for one entry point."""
 
 from __future__ import annotations
 
+import math
 import re
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from planc.scaffold.api_discovery import ServedApi
-from planc.scaffold.openapi_requests import Request
+from planc.scaffold.request_templates import DIGITS, DIGITS_BASE, INTEGER, KEY, NUMBER, Request
+from planc.scaffold.stack_facts import NEEDS_LOGIN, Entry, Operation
+from planc_vocabulary.compose.stack import plan_name
 
-_MAX_CHECKS = 4
-_DISRUPTIVE = re.compile(r"(?i)shutdown|quit|exit|crash|kill|restart|reboot|reset|chaos|fault\b")
-_HEALTH = re.compile(r"(?i)health|live|ready|ping|version|metrics|^/$")
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "\\t"}
+_ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + n}}", KEY: "{id}"}
+_MIN_TIMEOUT = 2
+_MAX_REJECTED = 4
+_FRESH = "unique_number()"
 
 
-@dataclass(frozen=True)
 class ApiDeclarations:
-    api: ServedApi
-    group: str
-    client: str
-    workload: str
+    """`unique` returns a name that the plan does not have yet."""
+
+    def __init__(self, entry: Entry, group: str, unique: Callable[[str], str]) -> None:
+        self.entry = entry
+        self.group = group
+        name = plan_name(entry.service)
+        self.client = unique(f"{name}_client")
+        self._declared: dict[str, str] = {}
+        """The text of each operation after its name, by name."""
+        self._checks: list[str] = []
+        self._lookups: list[tuple[str, str]] = []
+        """Each write that is read back, with the call that finds it."""
+        self._mix: list[str] = []
+        for operation in entry.operations:
+            self._add(operation)
+        if not entry.operations:
+            # A run in which these fail is inconclusive, whereas one without them would pass.
+            rejected = [each for each, _ in entry.rejected if not each.has(KEY)]
+            self._mix = [self._declare(each) for each in rejected[:_MAX_REJECTED]]
+        self._traffic = unique(f"{name}_traffic") if self._mix else ""
+        self._writes = unique(f"{name}_writes") if self._lookups else ""
 
     @property
-    def load(self) -> list[Request]:
-        """The requests that can be sent all the time."""
-        return [
-            each
-            for each in self.api.requests
-            if each.method != "DELETE" and not each.streams and not _DISRUPTIVE.search(each.path)
-        ]
+    def workloads(self) -> list[str]:
+        return [each for each in (self._traffic, self._writes) if each]
+
+    def _add(self, operation: Operation) -> None:
+        request = operation.request
+        name = self._declare(request, self._key_of(operation))
+        argument = _FRESH if request.is_unique else ""
+        self._checks.append(f"{self.call(name, argument)}{self._status(operation.statuses)}")
+        if read := operation.read_back:
+            body = "text(message)" if read.method == "GRPC" else "text"
+            found = f" returns if {body} contains {literal(operation.marker)} then n else none"
+            parameters = "id, n" if read.has(KEY) else "n"
+            finder = self._named(f"find_{name}", f"({parameters}) {action(read)}{found}")
+            self._lookups.append((name, self.call(finder, parameters.replace("id", "result"))))
+        else:
+            self._mix.append(name)
+        if operation.steps:
+            calls = [f"let id = call {name}({'n' * request.is_unique})"]
+            for step in operation.steps:
+                calls.append(f"call {self._declare(step)}({'id, n' if step.is_unique else 'id'})")
+            is_unique = any(each.is_unique for each in (request, *operation.steps))
+            text = "\n".join([f"({'number n' * is_unique}) flow {{", *calls, "}"])
+            self._mix.append(flow := self._named(f"{name}_and_use", text))
+            self._checks.append(self.call(flow, _FRESH * is_unique))
+
+    def _declare(self, request: Request, returns: str = "") -> str:
+        return self._named(request.name, signature(request) + returns)
+
+    def declares(self, request: Request) -> bool:
+        return request.name in self._declared
+
+    def _named(self, name: str, text: str) -> str:
+        while self._declared.setdefault(name, text) != text:
+            name += "_2"
+        return name
+
+    def _key_of(self, operation: Operation) -> str:
+        if operation.key_template:
+            return f" returns {literal(operation.key_template)}"
+        if operation.key_place is None:
+            return ""
+        body = "message" if operation.request.method == "GRPC" else "json"
+        keys = (f".{e}" if _key(str(e)) == e else f"[{literal(e)}]" for e in operation.key_place)
+        return f" returns {body}{''.join(keys)}"
+
+    def _status(self, statuses: range) -> str:
+        if self.entry.protocol == "grpc":
+            return ""
+        least = f"code >= {statuses.start} and " if statuses.start > 200 else ""
+        return f" has {least}code < {statuses.stop}"
+
+    def call(self, name: str, arguments: str) -> str:
+        return f"call {self.client}.{name}({arguments}) on {self.group}"
+
+    def checks(self) -> list[str]:
+        """Return the conditions that hold if every operation works, writes first."""
+        return self._checks
+
+    def durability(self, bound: str) -> Iterator[str]:
+        for name, lookup in self._lookups:
+            writes = f"every acknowledged {self.client}.{name} of {self._writes}"
+            yield f"expect {writes} appears at least once in {lookup} within {bound}"
 
     def lines(self) -> Iterator[str]:
-        api = self.api
-        yield f"# The operations of {printable(api.path)}, with example values."
-        yield f"client {self.client} over http on port {api.port} {{"
-        if any(each.is_secured for each in api.requests):
+        entry = self.entry
+        yield f"# The operations come from {printable(entry.source)}."
+        yield f"client {self.client} over {entry.protocol} on port {entry.port} {{"
+        yield from (name + text for name, text in self._declared.items())
+        if entry.protocol == "http":
+            yield f"header Host {literal(entry.host)}"
+        if any(each.read_back and each.statuses.start >= 300 for each in entry.operations):
+            yield "ok on 301, 302"
+        is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
+        if is_locked or any(each.is_secured for each in entry.requests):
             yield "# Some operations get past authentication only with credentials:"
             yield '# header Authorization "Bearer TOKEN"'
-        yield from map(_operation, api.requests)
-        yield from ("timeout 2s", "}", "")
-        if load := self.load:
-            share, rest = divmod(100, len(load))
-            mix = (f"{each.name} {share + (index < rest)}%" for index, each in enumerate(load))
-            yield f"workload {self.workload} on {self.group} {{"
-            # Without indentation, `client` would begin the next declaration.
-            yield from (f"  client {self.client}", "clients 4", "think 200ms")
-            yield from (f"mix {', '.join(mix)}", "}", "")
+        yield from (f"timeout {max(_MIN_TIMEOUT, math.ceil(4 * entry.slowest))}s", "}", "")
+        if self._traffic:
+            yield from self._workload(self._traffic, self._mix, 2)
+        if self._writes:
+            yield "# The writes that must still be readable at the end of a scenario."
+            yield from self._workload(self._writes, [name for name, _ in self._lookups], 1)
 
-    def checks(self) -> Iterator[str]:
-        """Yield calls to which a recovered service responds without a server error.
-
-        A healthy service may respond with 500 to an example that it did not expect, such as a
-        second order with the same number, so the calls with the fewest guesses are preferred.
-        """
-        reads = [each for each in self.load if each.method == "GET"]
-        health = [each for each in reads if _HEALTH.search(each.path)]
-        data = [each for each in reads if each not in health]
-        certain = [each for each in data if not each.guesses_key or each.documents_absence]
-        chosen = certain or health[:1] or data[:1] or self.load[:1]
-        for request in sorted(chosen, key=lambda each: each.guesses_key)[:_MAX_CHECKS]:
-            call = f"call {self.client}.{request.name}() on {self.group}"
-            yield f"{call} has code < 500"
+    def _workload(self, name: str, operations: Sequence[str], clients: int) -> Iterator[str]:
+        share, rest = divmod(100, len(operations))
+        mix = (f"{each} {share + (index < rest)}%" for index, each in enumerate(operations))
+        yield f"workload {name} on {self.group} {{"
+        # Without indentation, `client` would begin the next declaration.
+        yield from (f"  client {self.client}", f"clients {clients}", "think 200ms")
+        yield from (f"mix {', '.join(mix)}", "}", "")
 
 
-def _operation(request: Request) -> str:
-    parts = [f"{request.name}() {request.method} {literal(request.path)}"]
+def signature(request: Request) -> str:
+    """Return the declaration of an operation, after its name."""
+    parameters = ["id"] * request.has(KEY) + ["number n"] * request.is_unique
+    return f"({', '.join(parameters)}) {action(request)}"
+
+
+def action(request: Request) -> str:
+    if request.method == "GRPC":
+        return f"grpc {request.path} {literal(request.json[0])}"
+    parts = [f"{request.method} {literal(request.path)}"]
     parts += [f"header {literal(name)} {literal(text)}" for name, text in request.headers.items()]
     parts += [f"json {literal(value)}" for value in request.json]
     parts += [] if request.text is None else [f"body {literal(request.text)}"]
@@ -85,6 +162,8 @@ def literal(value: Any) -> str:
             return "none"
         case bool():
             return str(value).lower()
+        case str() if value == INTEGER:
+            return "n"
         case str():
             return '"' + "".join(map(_escaped, value)) + '"'
         case Mapping():

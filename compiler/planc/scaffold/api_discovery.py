@@ -1,7 +1,8 @@
-"""Search for a project's OpenAPI files, and for the Compose service that serves each of them."""
+"""Search of a project's files for entry points: published ports, and OpenAPI descriptions."""
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 from collections.abc import Iterator, Sequence
@@ -10,18 +11,21 @@ from pathlib import Path
 from urllib.parse import SplitResult
 
 from planc.analysis.schema_file_loader import load_document
-from planc.scaffold.openapi_requests import Request, read_api, server_urls
+from planc.scaffold.openapi_requests import read_api, server_urls
+from planc.scaffold.request_templates import Request
+from planc.scaffold.stack_facts import Entry
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.compose.service_links import host_names
 from planc_vocabulary.compose.stack import Stack, StackService
-from planc_vocabulary.json_schema import BadSchema
+from planc_vocabulary.json_schema import BadSchema, Document
 
 _SKIPPED = frozenset(
     {"node_modules", "vendor", "venv", "site-packages", "target", "dist", "testdata", "fixtures"}
 )
-_MAX_DEPTH, _MAX_FILES, _MAX_BYTES = 6, 20_000, 8 * 2**20
+_MAX_DEPTH, _MAX_FILES, _MAX_BYTES, _MAX_DOCUMENTS = 12, 20_000, 8 * 2**20, 8
 _VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
 _LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
+_CHECKED_PATH = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::\d+)?(/[\w./-]*)", re.ASCII)
 
 
 @dataclass(frozen=True)
@@ -39,18 +43,11 @@ def discover_apis(
     """Return at most one API for each of `services`. `notes` receives what was left out."""
     candidates = [stack.services[name] for name in services]
     found: dict[str, ServedApi] = {}
-    for path in _openapi_files(root):
-        try:
-            document = load_document(root, path, set())
-        except BadSchema as error:
-            notes.append(f"{path} is not used, because {error}")
-            continue
-        if not isinstance(document.contents, dict) or "paths" not in document.contents:
-            continue
+    for path, document in _documents(root, notes):
         urls = server_urls(document.contents)
         server = _server(root / path, urls, stack, candidates)
         if server is None:
-            notes.append(f"{path} is not used: add the port of its service to `expose` or `ports`")
+            notes.append(f"{path} is not used, because the files do not show which port serves it")
         elif server[0] not in found:
             service, port, prefix = server
             api = read_api(document, prefix)
@@ -60,17 +57,67 @@ def discover_apis(
     return list(found.values())
 
 
-def _openapi_files(root: Path) -> Iterator[str]:
+def served_files(root: Path, stack: Stack, services: Sequence[str]) -> dict[str, str]:
+    """Return the project's OpenAPI files, each with the service that may serve it, or ""."""
+    candidates = [stack.services[name] for name in services]
+    servers = {
+        path: _server(root / path, server_urls(document.contents), stack, candidates)
+        for path, document in itertools.islice(_documents(root, []), _MAX_DOCUMENTS)
+    }
+    return {path: server[0] if server else "" for path, server in servers.items()}
+
+
+def published_entries(stack: Stack, services: Sequence[str]) -> list[Entry]:
+    """Return the ports that users reach, except those of databases. Own services come first."""
+    entries = [
+        Entry(each.service, each.port or 0, each.host or "localhost", each.path.rstrip("/"))
+        for each in stack.routes
+        if stack.proxies and each.service in services and not each.tls
+    ]
+    for service in (stack.services[name] for name in services):
+        for port in service.settings.get("ports", ()):
+            is_tcp, target = port.get("protocol", "tcp") == "tcp", port["target"]
+            if is_tcp and WELL_KNOWN_NAMES.get(target, "http") in ("http", "grpc"):
+                entries.append(Entry(service.name, target))
+        if service.settings.get("network_mode") == "host":
+            entries.append(Entry(service.name, 0))
+    distinct: dict[tuple[str, int], Entry] = {}
+    for each in entries:
+        distinct.setdefault((each.service, each.port), each)
+    return sorted(
+        distinct.values(), key=lambda e: "build" not in stack.services[e.service].settings
+    )
+
+
+def health_paths(service: StackService) -> list[str]:
+    """Return the paths that a service's healthcheck requests."""
+    return _CHECKED_PATH.findall(" ".join(service.settings.get("healthcheck", {}).get("test", ())))
+
+
+def project_files(root: Path) -> Iterator[Path]:
+    """Yield the first files of a folder, without its dependencies and hidden folders."""
     seen = 0
     for folder, folders, names in os.walk(root):
         is_deepest = len(Path(folder).relative_to(root).parts) == _MAX_DEPTH
         kept = (name for name in folders if name not in _SKIPPED and not name.startswith("."))
         folders[:] = [] if is_deepest else sorted(kept)
-        for path in (Path(folder, name) for name in sorted(names)):
+        for name in sorted(names):
             if (seen := seen + 1) > _MAX_FILES:
                 return
-            if path.suffix in (".json", ".yaml", ".yml") and _declares_version(path):
-                yield path.relative_to(root).as_posix()
+            yield Path(folder, name)
+
+
+def _documents(root: Path, notes: list[str]) -> Iterator[tuple[str, Document]]:
+    for file in project_files(root):
+        if file.suffix in (".json", ".yaml", ".yml") and _declares_version(file):
+            path = file.relative_to(root).as_posix()
+            try:
+                document = load_document(root, path, set())
+            except BadSchema as error:
+                notes.append(f"{path} is not used, because {error}")
+                continue
+            if isinstance(document.contents, dict) and "paths" in document.contents:
+                yield path, document
 
 
 def _declares_version(path: Path) -> bool:
@@ -97,9 +144,10 @@ def _server(
                 return service.name, url.port or _http_port(stack, service, urls) or 80, url.path
     ports = {each.name: _http_port(stack, each, urls) for each in services}
     serving = [each for each in services if ports[each.name]]
-    if not serving:
+    ranks = [_likelihood(file, each) for each in serving]
+    if not serving or ranks.count(max(ranks)) > 1:
         return None
-    best = max(serving, key=lambda service: _likelihood(file, service))
+    best = serving[ranks.index(max(ranks))]
     return best.name, ports[best.name], urls[0].path if urls else ""
 
 
@@ -114,7 +162,9 @@ def _likelihood(file: Path, service: StackService) -> tuple[int, ...]:
         not is_viewer,
         max((len(Path(e).parts) for e in sources if e and file.is_relative_to(e)), default=0),
         service.name in (file.parent.name, *re.split(r"[._-]", file.stem)),
+        re.split(r"[._-]", service.name)[-1] in file.parts[-4:-1],
         bool(re.search("api|backend", service.name)),
+        not re.search("worker|consumer", service.name),
         "ports" in settings,
         "build" in settings,
     )

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
+from functools import partial
 from typing import Any
 
 import jsonschema_rs
@@ -82,6 +83,11 @@ def example_of(document: Document, schema: Target, declared: Sequence[Any] = ())
     raise NoExample
 
 
+def is_valid(document: Document, schema: Target) -> Callable[[Any], bool]:
+    """Return a test of whether a value is valid in a request."""
+    return partial(_Generator(document).accepts, schema)
+
+
 class _Generator:
     """Its methods take a list of schemas, all of which must accept the value."""
 
@@ -98,10 +104,10 @@ class _Generator:
             return
         for values in (declared, self._candidates(schemas, depth)):
             for value in values:
-                if all(self._accepts(each, value) for each in schemas):
+                if all(self.accepts(each, value) for each in schemas):
                     yield value
 
-    def _accepts(self, schema: Target, value: Any) -> bool:
+    def accepts(self, schema: Target, value: Any) -> bool:
         if id(schema.schema) not in self._validators:
             shape = for_direction(self._document.normalized(schema)[0], "request")
             try:

@@ -9,39 +9,20 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import SplitResult, quote, urlencode, urlsplit
 
-from planc.scaffold.example_values import NoExample, child, dereferenced, example_of
+from planc.scaffold.example_values import NoExample, child, dereferenced, example_of, is_valid
+from planc.scaffold.request_templates import FORM, KEY, NUMBER, Request, varied_bodies
 from planc_vocabulary.json_schema import BadSchema, Document
 from planc_vocabulary.json_schema.ref_resolver import Target
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
 MAX_OPERATIONS = 40
 _METHODS = ("get", "post", "put", "patch", "delete")
-_FORM = "application/x-www-form-urlencoded"
 _SEPARATORS = {"csv": ",", "ssv": " ", "tsv": "\t", "pipes": "|"}
 _SEPARATORS |= {"form": ",", "spaceDelimited": " ", "pipeDelimited": "|"}
 _SCHEMA_KEYWORDS = re.compile(
     r"type|format|items|default|enum|pattern|uniqueItems|multipleOf|(exclusive)?(min|max).*", re.I
 )
 """The keys of a Swagger 2 parameter that form its schema."""
-
-
-@dataclass
-class Request:
-    """An operation with valid example values."""
-
-    name: str
-    method: str
-    path: str
-    """Percent-encoded, with the query."""
-    headers: dict[str, str] = field(default_factory=dict)
-    json: list[Any] = field(default_factory=list)
-    """The JSON body as its only item, or empty without one."""
-    text: str | None = None
-    guesses_key: bool = False
-    """Whether the path names a resource that may not exist."""
-    documents_absence: bool = False
-    streams: bool = False
-    is_secured: bool = False
 
 
 @dataclass
@@ -75,13 +56,13 @@ def _expanded(server: Mapping[str, Any]) -> str:
     return url
 
 
-def read_api(document: Document, prefix: str) -> Api:
+def read_api(document: Document, prefix: str, limit: int = MAX_OPERATIONS) -> Api:
     """Return a request for each operation. `prefix` is the path of the server's URL."""
     api = Api()
     prefix = "/".join(("", *filter(None, prefix.split("/"))))
     for path, method, item in _operations(document, api):
-        if len(api.requests) == MAX_OPERATIONS:
-            api.omitted.append(f"the operations after the first {MAX_OPERATIONS}")
+        if len(api.requests) == limit:
+            api.omitted.append(f"the operations after the first {limit}")
             break
         try:
             request = _request(document, item, method, path)
@@ -95,8 +76,20 @@ def read_api(document: Document, prefix: str) -> Api:
         else:
             while any(each.name == request.name for each in api.requests):
                 request.name += "_2"
-            api.requests.append(replace(request, path=prefix + request.path))
+            api.requests.append(below(prefix, request))
     return api
+
+
+def below(prefix: str, request: Request) -> Request:
+    route = request.route and prefix + request.route
+    return replace(request, path=prefix + request.path, route=route)
+
+
+def with_varied_bodies(request: Request) -> list[Request]:
+    """Return the ways to send a request, starting with the one in which most texts vary."""
+    if request.text and "example" in request.text:
+        return [replace(request, text=request.text.replace("example", f"example{NUMBER}")), request]
+    return [replace(request, json=[each]) for each in request.bodies] or [request]
 
 
 def _operations(document: Document, api: Api) -> Iterator[tuple[str, str, Target]]:
@@ -116,7 +109,7 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
     inherited = {**document.contents, **operation.schema}
     responses = operation.schema.get("responses") or {}
     request = Request(
-        _name(str(operation.schema.get("operationId") or ""), method, path),
+        operation_name(str(operation.schema.get("operationId") or ""), method, path),
         method.upper(),
         path,
         guesses_key="{" in path,
@@ -127,16 +120,18 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
     )
     query: list[tuple[str, str]] = []
     form: list[tuple[str, str]] = []
+    values: dict[str, str] = {}
     for (place, name), parameter in _parameters(item, operation).items():
         described = parameter.schema
         if place == "body":
-            request.json = [example_of(document, child(parameter, "schema"))]
+            schema = child(parameter, "schema")
+            _set_json(document, request, schema, example_of(document, schema))
         elif place == "path" or described.get("required"):
             if described.get("type") == "file":
                 raise NoExample("it uploads a file")
             value = example_of(document, _schema_of(parameter), list(_examples(parameter)))
             if place == "path":
-                request.path = request.path.replace(f"{{{name}}}", quote(_joined(value), safe=","))
+                values[name] = quote(_joined(value), safe=",")
             elif place == "header":
                 request.headers[name] = _joined(value)
             elif place == "cookie":
@@ -144,12 +139,21 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
                 request.headers["Cookie"] = "; ".join(filter(None, cookies))
             else:
                 (query if place == "query" else form).extend(_pairs(name, value, described))
-    request.path = quote(re.sub(r"\{[^}]*\}", "1", request.path), safe="/%:@!$&'()*+,;=?")
-    request.path += f"?{urlencode(query)}" if query else ""
+    parts = re.split(r"\{([^}]*)\}", path)
+    parts[::2] = (quote(each, safe="/%:@!$&'()*+,;=?") for each in parts[::2])
+    parts[1::2] = (values.get(name, "1") for name in parts[1::2])
+    parts[-1] += f"?{urlencode(query)}" if query else ""
+    request.path = "".join(parts)
+    request.route = "".join([*parts[:-2], KEY, parts[-1]]) if parts[1:] else ""
     if form:
-        request.text, request.headers["Content-Type"] = urlencode(form), _FORM
+        request.text, request.headers["Content-Type"] = urlencode(form), FORM
     _add_body(document, request, dereferenced(child(operation, "requestBody")))
     return request
+
+
+def _set_json(document: Document, request: Request, schema: Target, value: Any) -> None:
+    request.json = [value]
+    request.bodies = varied_bodies(value, is_valid(document, schema))
 
 
 def _parameters(item: Target, operation: Target) -> dict[tuple[str, str], Target]:
@@ -185,7 +189,7 @@ def _examples(owner: Target) -> Iterator[Any]:
 def _add_body(document: Document, request: Request, body: Target) -> None:
     kinds = list(child(body, "content").schema)
     supported = [kind for kind in kinds if re.search(r"[/+]json\b|^\*/\*", kind)]
-    supported += [kind for kind in kinds if kind.startswith((_FORM, "text/plain"))]
+    supported += [kind for kind in kinds if kind.startswith((FORM, "text/plain"))]
     if not supported:
         if kinds and body.schema.get("required"):
             raise NoExample(f"its body is {kinds[0]}")
@@ -193,12 +197,13 @@ def _add_body(document: Document, request: Request, body: Target) -> None:
     kind = supported[0]
     media = child(body, "content", kind)
     value = example_of(document, child(media, "schema"), list(_examples(media)))
-    if kind.startswith(_FORM):
+    if kind.startswith(FORM):
         request.text = urlencode(list(_pairs("", value, {})))
     elif kind.startswith("text/plain"):
         request.text = _joined(value)
     else:
-        request.json = [value if child(media, "schema").schema or value != "example" else {}]
+        schema = child(media, "schema")
+        _set_json(document, request, schema, value if schema.schema or value != "example" else {})
     if kind not in ("application/json", "*/*"):
         request.headers["Content-Type"] = kind
 
@@ -232,7 +237,7 @@ def _scalar(value: Any) -> str:
     return value if isinstance(value, str) else json.dumps(value)
 
 
-def _name(operation_id: str, method: str, path: str) -> str:
+def operation_name(operation_id: str, method: str, path: str) -> str:
     """Return a name that is neither a keyword nor a verb that the checkers interpret."""
     # FastAPI appends the path and the method to the name of the function.
     suffix = re.sub(r"\W", "_", f"{path}_{method}")

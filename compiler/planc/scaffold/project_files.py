@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
@@ -11,12 +11,16 @@ from planc.diagnostics import Diagnostics, Severity
 from planc.errors import UsageError
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
+from planc.runner.pytest_supervisor import RunObserver
 from planc.scaffold.compose_files import use_statement
-from planc.scaffold.stack_plan import StackPlan, stack_plan
+from planc.scaffold.file_facts import declared_links, file_facts
+from planc.scaffold.stack_facts import long_running
+from planc.scaffold.stack_observer import NotObserved, observe
+from planc.scaffold.stack_plan import StackPlan
 from planc.source import SourceFile
-from planc_vocabulary.compose.host_access import KINDS
-from planc_vocabulary.compose.loader import Selection, load_stack
-from planc_vocabulary.compose.stack import plan_name
+from planc_vocabulary.compose.host_access import KINDS, allowed_access, refused_accesses
+from planc_vocabulary.compose.loader import Selection, load_stack, read_file
+from planc_vocabulary.compose.stack import Stack, plan_name
 
 _PLAN = "stack.plan"
 _CONFIG = """\
@@ -39,7 +43,11 @@ gates:
 class StackProject:
     config: Config
     plan_path: str
-    plan: StackPlan = field(default_factory=StackPlan)
+    plan: StackPlan | None = None
+    use: str = ""
+    """The plan's `use` statement."""
+    left_out: list[str] = field(default_factory=list)
+    """A note for each service that the plan does not start."""
     files: dict[str, str] = field(default_factory=dict)
     """The new files by relative path. It is empty if the Compose file is invalid."""
     errors: Diagnostics = field(default_factory=Diagnostics)
@@ -67,30 +75,74 @@ def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
 
 
 def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
-    """Return the files to write. Raises UsageError if an existing planc.yaml is invalid."""
+    """Return the files to write, from the project's files alone.
+
+    Raises UsageError if an existing planc.yaml is invalid.
+    """
     config, files = project_settings(root, "docker")
     project = StackProject(config, f"{config.plans}/{_PLAN}")
-    # The fixes for a refused service are edits of the plan or of planc.yaml, so both are written.
     named = [compose_file, *more]
     stack = load_stack(str(root), named, allowed=KINDS)
     project.compose_files = [os.path.relpath(each, root) for each in stack.files]
-    use = use_statement(named, stack.proxies)
-    if without := [plan_name(each) for each in stack.proxies]:
-        stack = load_stack(str(root), named, Selection(without=without), allowed=KINDS)
+    left_out = {} if stack.errors else _left_out(root, stack)
+    project.use = use_statement(named, list(left_out))
+    if left_out:
+        routes, proxies = stack.routes, stack.proxies
+        selection = Selection(without=list(map(plan_name, left_out)))
+        stack = load_stack(str(root), named, selection, allowed=KINDS)
+        stack.routes, stack.proxies = routes, proxies
     if stack.errors:
-        _compile(root, project, f'plan "The stack"\n{use}\n')
+        _compile(root, project, f'plan "The stack"\n{project.use}\n')
         if not project.errors:
             raise UsageError(f"{compose_file}: {stack.errors[0].message}", stack.errors[0].help)
     else:
-        project.plan = stack_plan(root, use, stack)
-        project.plan.notes += (
-            f"{name} is left out, because it needs the engine's socket; "
-            "requests go directly to the services that it routes to"
-            for name in without
-        )
-        project.files = {**files, project.plan_path: project.plan.text}
-        _compile(root, project, project.plan.text)
+        project.left_out, project.files = list(left_out.values()), files
+        _set_plan(root, project, StackPlan(stack, file_facts(root, stack)))
     return project
+
+
+def observe_project(root: Path, project: StackProject, observer: RunObserver) -> None:
+    """Start the stack, and replace the plan by one for what it does. Raises NotObserved."""
+    assert project.plan is not None
+    stack, guessed = project.plan.stack, project.plan.facts
+    facts = observe(root, project.config, project.use, stack, guessed.jobs, observer)
+    if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
+        facts.links, facts.lasting = links, {server for _, server in links}
+        facts.notes.append(
+            "no service connected to another, so the dependencies come from the files; "
+            "a run is inconclusive unless an operation uses them"
+        )
+    observed = replace(project)
+    _set_plan(root, observed, StackPlan(stack, facts))
+    if observed.errors:
+        raise NotObserved(f"its plan does not compile: {next(iter(observed.errors)).message}")
+    project.plan, project.files = observed.plan, observed.files
+
+
+def _set_plan(root: Path, project: StackProject, plan: StackPlan) -> None:
+    text = plan.text(project.use)
+    project.plan, project.files = plan, {**project.files, project.plan_path: text}
+    _compile(root, project, text)
+
+
+def _left_out(root: Path, stack: Stack) -> dict[str, str]:
+    """Return the services that a plan cannot start, each with a note."""
+    configs = (read_file(str(root / name)) for name in CONFIGS)
+    allowed = allowed_access(next(filter(None, configs), None))
+    found = {
+        name: f"{name} is left out, because it needs the engine's socket; "
+        "requests go directly to the services that it routes to"
+        for name in stack.proxies
+    }
+    for name in (each for each in stack.services if each not in found):
+        if refusals := refused_accesses(stack, stack.services[name], allowed):
+            found[name] = (
+                f"{name} is left out, because it uses {next(iter(refusals.values()))}; to test it, "
+                f"write `compose: {{allow: [{', '.join(refusals)}]}}` in planc.yaml "
+                "and generate the plan again"
+            )
+    # If nothing would remain, the compiler's error says how to allow the service.
+    return found if set(long_running(stack)) - set(found) else {}
 
 
 def unused_folder(root: Path, name: str) -> str:

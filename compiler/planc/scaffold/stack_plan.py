@@ -1,174 +1,179 @@
-"""Printer of a plan that restarts each service of a stack, and cuts and slows each dependency."""
+"""Printer of a plan that breaks each service and each connection of a stack, under load."""
 
 from __future__ import annotations
 
 import math
-import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
-from pathlib import Path
+from collections.abc import Iterable, Iterator, Sequence
 
 from planc.format import format_source
 from planc.scaffold.api_declarations import ApiDeclarations, printable
-from planc.scaffold.api_discovery import discover_apis
-from planc_vocabulary.compose.service_links import service_links
-from planc_vocabulary.compose.stack import Stack, StackService, plan_name
+from planc.scaffold.stack_facts import StackFacts, long_running
+from planc_vocabulary.compose.stack import Stack, plan_name
 
-_MIN_PATIENCE, _MAX_PATIENCE = 60, 600
+MAX_TARGETS, MAX_OUTAGES = 10, 4
+"""The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
+_MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
+_MIN_OUTAGE, _MAX_OUTAGE = 4, 20
 _DEFAULT_TIMEOUT = 600
-_SECONDS_PER_FAULT = 30
+_SECONDS_PER_FAULT = 20
+_READ_BACK_BOUND = "5s"
 _KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
 """A service with such a name can be a target only after an alias."""
-_ONE_SHOT_WORDS = re.compile(
-    r"migrat\w*|seed(er|s)?|init(db)?|setup|bootstrap|flyway|liquibase|alembic|create\w*|schema"
-    r"|fixtures?|loaddata|collectstatic|psql|chown"
-)
-_LASTING_WORDS = re.compile(
-    r"worker|(run)?server|serve|api|daemon|consumer|registry|watch|sleep|tail|exec|while|start"
-)
-_NOT_AN_ACTION = re.compile(r"(?<!\S)(\S*://\S*|--?(bootstrap|schema)\S*|\S*/)")
-"""URLs, folders, and options such as `--bootstrap-server`."""
+_PARAMETERS = {"id", "n", "result"}
+"""A service with such a name would hide a variable of the generated lookups."""
 
 
-@dataclass
-class StackPlan:
-    text: str = ""
-    summary: str = ""
-    notes: list[str] = field(default_factory=list)
-    """What the user should know about guesses and omissions."""
+class StackNames:
+    """The names in a plan that uses a stack."""
 
+    def __init__(self, stack: Stack) -> None:
+        self._taken = set(map(plan_name, stack.services))
+        self._alias = self.unique("stack") if self._taken & (_KEYWORDS | _PARAMETERS) else ""
 
-def stack_plan(root: Path, use: str, stack: Stack) -> StackPlan:
-    """Return the first plan for a stack. `use` is its `use` statement, without an alias."""
-    plan = StackPlan()
-    printer = _Printer(root, stack, plan.notes)
-    plan.text = format_source("\n".join(printer.lines(use)))
-    counts = {
-        "services": len(printer.services),
-        "dependencies": len(printer.links),
-        "API operations": sum(len(each.api.requests) for each in printer.apis),
-    }
-    plan.summary = ", ".join(f"{what}: {count}" for what, count in counts.items() if count)
-    return plan
-
-
-class _Printer:
-    def __init__(self, root: Path, stack: Stack, notes: list[str]) -> None:
-        self.stack = stack
-        self.taken = set(map(plan_name, stack.services))
-        self.alias = self.unique("stack") if self.taken & _KEYWORDS else ""
-        running = [e for e in stack.services.values() if e.replicas and not stack.is_job(e.name)]
-        self.jobs = [each.name for each in running if _looks_like_job(stack, each)]
-        self.services = [each.name for each in running if each.name not in self.jobs]
-        self.links = [
-            (self.group(client), self.group(server))
-            for client, servers in service_links(stack).items()
-            for server in servers
-            if client in self.services and server in self.services
-        ]
-        # Both faults on a link affect both directions.
-        self.links = [e for at, e in enumerate(self.links) if e[::-1] not in self.links[:at]]
-        self.apis = [
-            ApiDeclarations(
-                api,
-                self.group(api.service),
-                self.unique(f"{plan_name(api.service)}_client"),
-                self.unique(f"{plan_name(api.service)}_traffic"),
-            )
-            for api in discover_apis(root, stack, self.services, notes)
-        ]
-        self.workloads = ", ".join(each.workload for each in self.apis if each.load)
-        self.patience, self.recovery = self.unique("patience"), self.unique("recovery")
-        self.conditions = [f"ready({self.group(name)})" for name in self.services]
-        self.conditions += [check for each in self.apis for check in each.checks()]
-        unchecked = [e for e in self.services if "healthcheck" not in stack.services[e].settings]
-        if names := ", ".join(unchecked):
-            notes.append(f"without a `healthcheck`, a broken service may count as ready: {names}")
+    def aliased(self, use: str) -> str:
+        return f"{use} as {self._alias}" if self._alias else use
 
     def group(self, service: str) -> str:
-        return f"{self.alias}.{plan_name(service)}".lstrip(".")
+        return f"{self._alias}.{plan_name(service)}".lstrip(".")
+
+    def groups(self, services: Iterable[str]) -> str:
+        return ", ".join(map(self.group, services))
 
     def unique(self, name: str) -> str:
-        while name in self.taken:
+        while name in self._taken:
             name += "_"
-        self.taken.add(name)
+        self._taken.add(name)
         return name
 
-    def lines(self, use: str) -> Iterator[str]:
-        yield from ('plan "The stack recovers from faults"', "")
-        yield from (f"{use}{self.alias and f' as {self.alias}'}", "")
-        for name in self.jobs:
-            yield f"# The name or the command of {printable(name)} suggests that it exits."
-            yield from (f"extend {self.group(name)} {{", "job", "}", "")
+
+class StackPlan:
+    """The faults of the first plan for a stack, and its text."""
+
+    def __init__(self, stack: Stack, facts: StackFacts) -> None:
+        self.stack, self.facts = stack, facts
+        self.services = long_running(stack, facts.jobs)
+        servers = {server for _, server in facts.links}
+        linked = servers | {client for client, _ in facts.links}
+        ranked = sorted(self.services, key=lambda e: (e not in facts.reached, e not in linked))
+        self.restarted = [each for each in self.services if each in ranked[:MAX_TARGETS]]
+        # Only traffic or an open connection gives a fault of the network something to break.
+        self._busy = servers & facts.reached
+        self.cut = [each for each in self.restarted if each in self._busy | facts.lasting]
+        self.outages = {
+            server: [client for client, other in facts.links if other == server]
+            for server in sorted(
+                (each for each in self.restarted if each in servers),
+                key=lambda each: (each not in facts.lasting, each not in facts.reached),
+            )[:MAX_OUTAGES]
+        }
+        # The service that holds the data needs no other, or it has a volume.
+        clients = {client for client, _ in facts.links}
+        self.replaced = [
+            each
+            for each in self.restarted
+            if each in facts.reached | servers
+            and (each not in clients or self._has_volume(each))
+            and facts.is_observed
+        ]
+        self._names = names = StackNames(stack)
+        self.apis = [
+            ApiDeclarations(e, names.group(e.service), names.unique) for e in facts.entries
+        ]
+        self.apis = [each for each in self.apis if each.workloads]
+        self._load = ", ".join(name for each in self.apis for name in each.workloads)
+        self._patience, self._recovery = names.unique("patience"), names.unique("recovery")
+        self._variable = names.unique("target")
+
+    def _has_volume(self, service: str) -> bool:
+        mounts = self.stack.services[service].settings.get("volumes", ())
+        return any(each["type"] == "volume" and each.get("source") for each in mounts)
+
+    def text(self, use: str) -> str:
+        """`use` is the plan's `use` statement, without an alias."""
+        return format_source("\n".join(self._lines(use)))
+
+    def _lines(self, use: str) -> Iterator[str]:
+        names, patience = self._names, self._patience
+        yield from ('plan "The stack recovers from faults"', "", names.aliased(use), "")
+        for name in self.facts.jobs:
+            yield f"# {printable(name)} seems to be meant to exit."
+            yield from (f"extend {names.group(name)} {{", "job", "}", "")
         for each in self.apis:
             yield from each.lines()
         yield "# The time in which the stack must recover from a fault."
-        yield from (f"let {self.patience} = {self.patience_seconds()}s", "")
-        yield "# Follows each fault. `ready` runs the service's healthcheck again."
-        yield f"fault {self.recovery} {{"
-        yield from (f"wait until {each} within {self.patience}" for each in self.conditions)
-        yield from ("}", "", 'scenario "the stack comes up" {', "only on docker", "")
-        yield f"run {self.workloads} for 3s" if self.workloads else "wait 3s"
-        yield from (f"eventually within {self.patience} {each}" for each in self.conditions)
-        yield from ("}", "")
-        # A service may need its whole grace period to stop, so no block limits a restart.
-        warm_up = f"run {self.workloads} for 1s\n" if self.workloads else ""
-        restarts = [f"{warm_up}restart {self.group(name)} for 1s" for name in self.services]
-        yield from self.scenario("each service is restarted", restarts, idle=False)
-        cuts = [self.lasting(f"partition {a} | {b}", 3) for a, b in self.links]
-        yield from self.scenario("each dependency is cut", cuts, idle=True)
-        delays = [
-            self.lasting(f"slow links between {a} and {b} by 500ms", 2) for a, b in self.links
+        yield from (f"let {patience} = {self._patience_seconds()}s", "")
+        conditions = [
+            " and ".join(f"ready({names.group(each)})" for each in self.services[at : at + 8])
+            for at in range(0, len(self.services), 8)
         ]
-        yield from self.scenario("each dependency is slowed", delays, idle=True)
+        conditions += [check for each in self.apis for check in each.checks()]
+        yield "# Whatever works before a fault must work after it. `ready` runs the healthcheck."
+        yield f"fault {self._recovery} {{"
+        yield from (f"wait until {each} within {patience}" for each in conditions)
+        yield from ("}", "", 'scenario "the stack comes up" {', "only on docker", "")
+        yield from (f"{self._recovery}()", self._under_load(2))
+        yield from (f"eventually within {patience} {each}" for each in conditions)
+        yield from (*self._final_checks(), "}", "")
+        yield from self._fault_scenarios()
 
-    def lasting(self, fault: str, seconds: int) -> str:
-        """Return a fault with a duration, under load if there is a workload."""
-        if not self.workloads:
-            return f"{fault} for {seconds}s"
-        return f"run {self.workloads} for {seconds}s {{\n{fault}\n}}"
+    def _fault_scenarios(self) -> Iterator[str]:
+        target = self._variable
+        restart = self._under_load(3, {1: f"restart {target} for 1s"})
+        yield from self._loop("each service is restarted", self.restarted, [restart])
+        # The cut discards the messages that the isolation has held back.
+        faults = {1: f"isolate {target} for 2s"} if self._busy else {}
+        cut = self._under_load(4 if faults else 3, faults | {2: f"cut connections of {target}"})
+        yield from self._loop("the connections to each dependency are cut", self.cut, [cut])
+        steps = []
+        for server, clients in self.outages.items():
+            group, seconds = self._names.group(server), self._outage_seconds(clients)
+            steps += ["", f"stop {group}", f"restart {self._names.groups(clients)}"]
+            steps += [self._under_load(seconds), f"start {group}", f"{self._recovery}()"]
+        title = "services start while their dependency is down"
+        yield from self._scenario(title, [self._under_load(1), *steps], len(self.outages))
+        replace = [
+            self._under_load(1),
+            "# A changed variable gives it a new container, which keeps only its volumes.",
+            f'upgrade {target} with env PLANC_REPLACED = "1"',
+        ]
+        yield from self._loop("containers are replaced", self.replaced, replace)
 
-    def scenario(self, title: str, faults: Sequence[str], *, idle: bool) -> Iterator[str]:
+    def _under_load(self, seconds: int, faults: dict[int, str] | None = None) -> str:
+        if not faults:
+            return f"run {self._load} for {seconds}s" if self._load else f"wait {seconds}s"
+        head = f"run {self._load} for" if self._load else "over"
+        timeline = (f"at {at}s {fault}" for at, fault in faults.items())
+        return "\n".join([f"{head} {seconds}s {{", *timeline, "}"])
+
+    def _loop(self, title: str, services: Sequence[str], body: Sequence[str]) -> Iterator[str]:
+        head = f"for {self._variable} in [{self._names.groups(services)}] {{"
+        return self._scenario(title, [head, *body, f"{self._recovery}()", "}"], len(services))
+
+    def _scenario(self, title: str, body: Sequence[str], faults: int) -> Iterator[str]:
         if not faults:
             return
         yield from (f'scenario "the stack recovers after {title}" {{', "only on docker")
-        timeout = 2 * self.patience_seconds() + _SECONDS_PER_FAULT * len(faults)
+        patience = self._patience_seconds()
+        timeout = 2 * patience + (_SECONDS_PER_FAULT + patience // 2) * faults
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
-        if idle:
-            yield 'allow idle-faults "a link may carry no traffic during its fault"'
-        for fault in faults:
-            yield from ("", fault, f"{self.recovery}()")
-        yield from ("}", "")
+        yield from ("", f"{self._recovery}()", *body, *self._final_checks(), "}", "")
 
-    def patience_seconds(self) -> int:
-        """Return twice the longest start-up time that a healthcheck announces, within limits."""
+    def _final_checks(self) -> list[str]:
+        if not self.apis:
+            comment = "# Keeps the run inconclusive. Delete it once the plan sends a request."
+            return [comment, 'expect reached "a successful request"']
+        return [line for each in self.apis for line in each.durability(_READ_BACK_BOUND)]
+
+    def _outage_seconds(self, clients: Sequence[str]) -> int:
+        """Return a time in which restarted services get far enough to need their dependency."""
+        longest = max(self.facts.start_seconds.get(each, 0) for each in clients)
+        return min(max(_MIN_OUTAGE, math.ceil(longest)), _MAX_OUTAGE)
+
+    def _patience_seconds(self) -> int:
+        """Return twice the longest start that was seen or that a healthcheck announces."""
         checks = [self.stack.services[e].settings.get("healthcheck", {}) for e in self.services]
-        longest = max((each.get("start_period", 0) for each in checks), default=0)
-        return min(max(_MIN_PATIENCE, math.ceil(2 * longest)), _MAX_PATIENCE)
-
-
-def _last_command(arguments: Sequence[str]) -> list[str]:
-    """Return the words of the last command in a chain, which decides whether a service stays up."""
-    last = re.split(r"&&|;|\n", " ".join(arguments).strip("; \n"))[-1]
-    return re.findall("[a-z]+", _NOT_AN_ACTION.sub(" ", last.lower()))
-
-
-def _looks_like_job(stack: Stack, service: StackService) -> bool:
-    """Return whether a service that nothing waits for is probably meant to exit."""
-    settings = service.settings
-    name = re.findall("[a-z]+", service.name.lower())
-    # The last word of a name is its noun: `api-migrations` exits, and `migration-api` does not.
-    words = name[-1:] if any(map(_ONE_SHOT_WORDS.fullmatch, name[-1:])) else name
-    last = _last_command(settings.get("command") or settings.get("entrypoint", ()))
-    words += last
-    return (
-        (last == ["exit"] or any(map(_ONE_SHOT_WORDS.fullmatch, words)))
-        and not any(map(_LASTING_WORDS.fullmatch, words))
-        and settings.get("restart", "no") not in ("always", "unless-stopped")
-        and not {"ports", "expose", "healthcheck"} & settings.keys()
-        and not any(
-            each.dependencies.get(service.name, {}).get("condition") == "service_healthy"
-            for each in stack.services.values()
-        )
-    )
+        starts = [each.get("start_period", 0) for each in checks]
+        longest = max([0, *starts, *self.facts.start_seconds.values()])
+        least = _MIN_PATIENCE if self.facts.is_observed else _UNOBSERVED_PATIENCE
+        return min(max(least, 10 * math.ceil(longest / 5)), _MAX_PATIENCE)

@@ -58,6 +58,16 @@ def check_host_access(
                 report(ComposeError(Problem("compose-refused", node.location, message, help)))
 
 
+def refused_accesses(
+    stack: Stack, service: StackService, allowed: Collection[str]
+) -> dict[str, str]:
+    """Return the kinds of access for which a service is refused, each with its description."""
+    accesses = _accesses(stack, service, None)
+    return {
+        kind: what for kind, _, what, instead in accesses if not instead and kind not in allowed
+    }
+
+
 def engine_socket_mount(
     stack: Stack, service: StackService, environment: Mapping[str, str] | None
 ) -> Node | None:

@@ -72,6 +72,12 @@ class LineDisplay:
         """Do nothing, because this display does not redraw."""
 
 
+class NoticeDisplay(LineDisplay):
+    """Prints only the builds and slow starts, for a run whose verdict the user did not ask for."""
+
+    def ended(self, outcome: ScenarioResult) -> None: ...
+
+
 class LiveDisplay:
     """Shows the running scenarios with their phases below the finished ones, on a terminal."""
 

@@ -10,18 +10,24 @@ from contextlib import ExitStack
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser
 from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN
 
+if TYPE_CHECKING:
+    from planc.scaffold.project_files import StackProject
+
+_NO_START = "--no-start"
+
 
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "init",
         "Create a small working project: a plan, a service, a library and planc.yaml. "
-        "Next to a Compose file, write a plan for its stack instead.",
+        "Next to a Compose file, start its stack once and write a plan for it instead.",
         examples=[
             "planc init demo",
             "planc init",
@@ -52,12 +58,18 @@ def main(arguments: Sequence[str]) -> int:
         metavar="FILE",
         help="the Compose file; repeat it to merge several (default: as Compose chooses)",
     )
+    parser.add_argument(
+        _NO_START,
+        action="store_true",
+        help="write the plan for a stack from its files alone, without starting it",
+    )
     given = parser.read(arguments)
     folder = Path(given.folder)
     if given.system is not None:
         return _init_system(folder, given.system)
     if not given.example and (compose_files := _compose_files(folder, given.file or ())):
-        return _init_stack(folder, compose_files)
+        again = shlex.join(["planc", "init", *(each for each in arguments if each != _NO_START)])
+        return _init_stack(folder, compose_files, again, starts=not given.no_start)
     reports, files = _example_files(folder)
     _write(folder, files, "name another folder: planc init DIR")
     _advise_on_gitignore(folder, reports)
@@ -128,34 +140,63 @@ def _folders_with_stacks(folder: Path) -> list[Path]:
     return [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]
 
 
-def _init_stack(folder: Path, compose_files: Sequence[str]) -> int:
+def _init_stack(folder: Path, compose_files: Sequence[str], again: str, *, starts: bool) -> int:
+    """`again` is the command that generates the plan from the running stack."""
     from planc.cli.console import colored
     from planc.diagnostics.render import render
+    from planc.scaffold.plan_summary import plan_notes, summary_lines
     from planc.scaffold.project_files import stack_project
 
     root = Path(os.path.abspath(folder))
     project = stack_project(root, *compose_files)
+    if_exists = "run it with `planc run`, or rename it to get a new one"
+    refuse_to_overwrite(folder, list(project.files), if_exists)
+    remedies = [] if project.errors else list(_missing_for_docker(root))
+    failure = "there is no container engine" if remedies else "" if starts else "of --no-start"
+    if not project.errors and not failure:
+        failure = _observe(root, project)
     files = {name: text.encode() for name, text in project.files.items()}
-    _write(folder, files, "run it with `planc run`, or rename it to get a new one")
-    if project.errors:
+    _write(folder, files, if_exists)
+    if project.errors or project.plan is None:
         print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
         print("fix that, then run `planc run`" if files else "nothing was written")
         return CANNOT_RUN
-    print(f"read {', '.join(project.compose_files)} ({project.plan.summary})")
-    for note in project.plan.notes:
+    plan = project.plan
+    print(f"read {', '.join(project.compose_files)} (services: {len(plan.services)})")
+    print(*summary_lines(plan), sep="\n")
+    for note in (*project.left_out, *plan.facts.notes, *plan_notes(plan)):
         print(f"note: {note}")
     _advise_on_gitignore(folder, project.config.reports)
-    for remedy in _missing_for_docker(root):
+    if failure:
+        path = shlex.quote(str(folder / project.plan_path))
+        print(f"warning: could not observe the stack, because {failure}")
+        print("  the plan has only what the files show, and guesses which requests succeed")
+        print(f"  to replace it with one from the running stack: rm {path} && {again}")
+    for remedy in remedies:
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
     _next_steps(
         folder,
         {
-            f"planc run{on}": "restarts each service, and cuts and slows each dependency",
+            f"planc run{on}": "injects these faults, and checks that the stack recovers",
             f"planc hunt{on} --for 5m": "tries random faults",
         },
     )
     return CLEAN
+
+
+def _observe(root: Path, project: StackProject) -> str:
+    """Base the project's plan on the running stack. Return the reason if that fails."""
+    from planc.cli.output.progress import NoticeDisplay
+    from planc.scaffold.project_files import observe_project
+    from planc.scaffold.stack_observer import NotObserved
+
+    print("starting the stack in a test network, with fresh volumes, to observe it", flush=True)
+    try:
+        observe_project(root, project, NoticeDisplay())
+    except NotObserved as error:
+        return "that ended with an error: " + str(error).replace("\n", "\n    ")
+    return ""
 
 
 def _missing_for_docker(root: Path) -> Iterator[str]:

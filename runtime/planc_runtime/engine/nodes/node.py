@@ -30,7 +30,15 @@ from planc_runtime.interfaces.fault_evidence import (
     installed,
     skipped,
 )
-from planc_runtime.interfaces.node import HasPid, Launch, Node, NodeFiles, NodeLog, NodeState, Placement
+from planc_runtime.interfaces.node import (
+    HasPid,
+    Launch,
+    Node,
+    NodeFiles,
+    NodeLog,
+    NodeState,
+    Placement,
+)
 from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
 from planc_runtime.plan.entities import Cluster, Service
 from planc_runtime.plan.expr import value_of

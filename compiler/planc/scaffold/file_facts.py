@@ -1,0 +1,111 @@
+"""Guesses about a stack from its files, for a host on which it cannot be started."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from planc.scaffold.api_discovery import ServedApi, discover_apis, health_paths, published_entries
+from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
+from planc.scaffold.request_templates import Request
+from planc.scaffold.stack_facts import (
+    HEALTH,
+    MAX_ENTRIES,
+    MAX_READS,
+    MAX_WRITES,
+    Entry,
+    Operation,
+    StackFacts,
+    long_running,
+)
+from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
+from planc_vocabulary.compose.service_links import service_links
+from planc_vocabulary.compose.stack import Stack, StackService
+
+_NO_ERROR, _NO_SERVER_ERROR = range(200, 400), range(200, 500)
+_ONE_SHOT_WORDS = re.compile(
+    r"migrat\w*|seed(er|s)?|init(db)?|setup|bootstrap|flyway|liquibase|alembic|create\w*|schema"
+    r"|fixtures?|loaddata|collectstatic|psql|chown"
+)
+_LASTING_WORDS = re.compile(
+    r"worker|(run)?server|serve|api|daemon|consumer|registry|watch|sleep|tail|exec|while|start"
+)
+_NOT_AN_ACTION = re.compile(r"(?<!\S)(\S*://\S*|--?(bootstrap|schema)\S*|\S*/)")
+"""URLs, folders, and options such as `--bootstrap-server`."""
+
+
+def file_facts(root: Path, stack: Stack) -> StackFacts:
+    facts = StackFacts()
+    facts.jobs = [e for e in long_running(stack) if _looks_like_job(stack, stack.services[e])]
+    services = long_running(stack, facts.jobs)
+    facts.links = declared_links(stack, services)
+    facts.lasting = {server for _, server in facts.links}
+    entries = [_documented(api) for api in discover_apis(root, stack, services, facts.notes)]
+    entries = [each for each in entries if each.operations] or list(_published(stack, services))
+    facts.entries = entries[:MAX_ENTRIES]
+    return facts
+
+
+def declared_links(stack: Stack, services: Sequence[str]) -> list[tuple[str, str]]:
+    return [
+        (client, server)
+        for client, servers in service_links(stack).items()
+        for server in servers
+        if client in services and server in services
+    ]
+
+
+def _documented(api: ServedApi) -> Entry:
+    usable = [each for each in api.requests if each.is_harmless and not each.is_removal]
+    usable.sort(key=lambda each: (each.guesses_key, bool(HEALTH.search(each.path))))
+    writes = [each for each in usable if not each.is_read][:MAX_WRITES]
+    kept = writes + [each for each in usable if each.is_read][:MAX_READS]
+    entry = Entry(api.service, api.port, source=api.path)
+    for each in kept:
+        # A healthy service may reject any value that planc had to guess.
+        is_guess = not each.is_read or each.guesses_key or each.is_secured or "?" in each.path
+        statuses = _NO_SERVER_ERROR if is_guess else _NO_ERROR
+        entry.operations.append(Operation(with_varied_bodies(each)[0], statuses))
+    entry.omitted = [each.label for each in api.requests if each not in kept]
+    return entry
+
+
+def _published(stack: Stack, services: Sequence[str]) -> Iterator[Entry]:
+    for entry in published_entries(stack, services):
+        checked = health_paths(stack.services[entry.service])[:1]
+        is_routed = bool(stack.proxies) and any(e.port == entry.port for e in stack.routes)
+        if entry.port and (is_routed or checked or WELL_KNOWN_NAMES.get(entry.port) == "http"):
+            paths = {entry.prefix or "/": _NO_SERVER_ERROR} | dict.fromkeys(checked, _NO_ERROR)
+            entry.source = "its published port"
+            entry.operations = [
+                Operation(Request(operation_name("", "get", path), "GET", path), statuses)
+                for path, statuses in paths.items()
+            ]
+            yield entry
+
+
+def _last_command(arguments: Sequence[str]) -> list[str]:
+    """Return the words of the last command in a chain, which decides whether a service stays up."""
+    last = re.split(r"&&|;|\n", " ".join(arguments).strip("; \n"))[-1]
+    return re.findall("[a-z]+", _NOT_AN_ACTION.sub(" ", last.lower()))
+
+
+def _looks_like_job(stack: Stack, service: StackService) -> bool:
+    """Return whether a service that nothing waits for is probably meant to exit."""
+    settings = service.settings
+    name = re.findall("[a-z]+", service.name.lower())
+    # The last word of a name is its noun: `api-migrations` exits, and `migration-api` does not.
+    words = name[-1:] if any(map(_ONE_SHOT_WORDS.fullmatch, name[-1:])) else name
+    last = _last_command(settings.get("command") or settings.get("entrypoint", ()))
+    words += last
+    return (
+        (last == ["exit"] or any(map(_ONE_SHOT_WORDS.fullmatch, words)))
+        and not any(map(_LASTING_WORDS.fullmatch, words))
+        and settings.get("restart", "no") not in ("always", "unless-stopped")
+        and not {"ports", "expose", "healthcheck"} & settings.keys()
+        and not any(
+            each.dependencies.get(service.name, {}).get("condition") == "service_healthy"
+            for each in stack.services.values()
+        )
+    )

@@ -1,0 +1,115 @@
+"""Statement of what a generated plan exercises and what it does not, with the lines to add."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+
+from planc.scaffold.api_declarations import ApiDeclarations, printable, signature
+from planc.scaffold.request_templates import KEY, Request
+from planc.scaffold.stack_facts import NEEDS_LOGIN
+from planc.scaffold.stack_plan import StackPlan
+
+_MAX_LISTED = 6
+_LOGIN = re.compile(r"(?i)log_?in|sign_?in|token|session")
+
+
+def summary_lines(plan: StackPlan) -> list[str]:
+    lines = ["the plan exercises:", *(f"  {each}" for each in _exercised(plan))]
+    if gaps := [*(line for api in plan.apis for line in _api_gaps(api)), *_gaps(plan)]:
+        lines += ["it does not exercise:", *(f"  {each}" for each in gaps)]
+    return [printable(each) for each in lines]
+
+
+def _exercised(plan: StackPlan) -> Iterator[str]:
+    for entry in (api.entry for api in plan.apis):
+        if labels := list(dict.fromkeys(each.label for each in entry.requests)):
+            count = f"{len(labels)} operation{'s' * (len(labels) > 1)}"
+            yield f"{count} on {entry.service}:{entry.port}, from {entry.source}: {_some(labels)}"
+        for each in entry.operations:
+            if each.read_back:
+                yield f"each acknowledged {each.request.label} is read back: {each.read_back.label}"
+    if links := [f"{client} -> {server}" for client, server in plan.facts.links]:
+        yield f"dependencies: {_some(links)}"
+    faults = {
+        "a restart of": plan.restarted,
+        "cut connections of": plan.cut,
+        "a start of its clients without": list(plan.outages),
+        "a new container for": plan.replaced,
+    }
+    yield from (f"{what} {', '.join(names)}" for what, names in faults.items() if names)
+
+
+def _api_gaps(api: ApiDeclarations) -> Iterator[str]:
+    entry = api.entry
+    total = len({each.label for each in entry.requests}) + len(entry.rejected) + len(entry.omitted)
+    by_status: dict[int, list[Request]] = defaultdict(list)
+    for request, status in entry.rejected:
+        by_status[NEEDS_LOGIN[0] if status in NEEDS_LOGIN else status].append(request)
+    for status, requests in sorted(by_status.items(), key=lambda each: each[0] not in NEEDS_LOGIN):
+        what = "need a login" if status in NEEDS_LOGIN else f"got {status or 'no response'}"
+        labels = _some(each.label for each in requests)
+        yield f"{len(requests)} of {total} operations on {entry.service} {what}: {labels}"
+        if status in NEEDS_LOGIN:
+            yield from _login_lines(api, requests)
+    if entry.omitted:
+        yield f"further operations on {entry.service}: {_some(entry.omitted)}"
+    if unread := [
+        each.request.label
+        for each in entry.operations
+        if not (each.request.is_read or each.read_back)
+    ]:
+        yield f"whether these writes survive, as no read is known to show them: {_some(unread)}"
+
+
+def _login_lines(api: ApiDeclarations, locked: list[Request]) -> Iterator[str]:
+    yield f"  add to `client {api.client}`, with a token that the stack accepts:"
+    yield '    header Authorization "Bearer TOKEN"'
+    usable = [each for each in locked if not each.has(KEY) and not _LOGIN.search(each.path)]
+    for request in usable[:1]:
+        if not api.declares(request):
+            yield f"    {request.name}{signature(request)}"
+        call = api.call(request.name, "unique_number()" * request.is_unique)
+        yield "  and to `fault recovery`, likewise for each operation:"
+        yield f"    wait until {call} within patience"
+    yield "  `auth call` gets the token from a login at run time instead"
+
+
+def _gaps(plan: StackPlan) -> Iterator[str]:
+    facts = plan.facts
+    if not plan.apis:
+        yield "any request: no HTTP or gRPC port was found, so a run is inconclusive"
+        yield "  add a `client` for your protocol, and a `wait until call` to `fault recovery`"
+    elif not any(each.entry.operations for each in plan.apis):
+        yield "any successful request, so a run is inconclusive until one succeeds"
+    elif all(each.is_read for api in plan.apis for each in api.entry.requests):
+        yield "writes: none is known to succeed, so a loss of data may go unnoticed"
+        yield '  add one to a client and its `mix`: add_item(number n) POST "/items" json { id: n }'
+    servers = {server for _, server in facts.links}
+    if facts.is_observed and (idle := sorted(servers - facts.reached)):
+        yield f"requests that need {_some(idle)}: none was seen to reach that far"
+    if skipped := [each for each in plan.services if each not in plan.restarted]:
+        yield f"faults of {_some(skipped)}, to keep the run short; add them to the `for` lists"
+    if skipped := [e for e in plan.restarted if e in servers and e not in plan.outages]:
+        yield f"a start without {_some(skipped)}, to keep the run short"
+
+
+def _some(items: Iterable[str]) -> str:
+    listed = list(items)
+    more = f" and {len(listed) - _MAX_LISTED} more" if len(listed) > _MAX_LISTED else ""
+    return ", ".join(listed[:_MAX_LISTED]) + more
+
+
+def plan_notes(plan: StackPlan) -> Iterator[str]:
+    """Yield what the user should know about the services."""
+    facts, settings = plan.facts, {e: plan.stack.services[e].settings for e in plan.services}
+    known = {name for link in facts.links for name in link} | {e.service for e in facts.entries}
+    if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
+        found = "no connection was seen" if facts.is_observed else "the files show no dependency"
+        yield f"{found} to or from {_some(alone)}, so no connection is cut there"
+    tested = facts.reached | {each.service for each in facts.entries if each.operations}
+    if unchecked := [
+        e for e in plan.services if "healthcheck" not in settings[e] and e not in tested
+    ]:
+        yield f"without a `healthcheck`, a broken service may count as ready: {_some(unchecked)}"

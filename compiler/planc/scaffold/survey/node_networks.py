@@ -1,0 +1,117 @@
+"""Reader of the sockets and packet counters of containers, through this host's /proc.
+
+It needs no program in the image, and it sees a closed connection for as long as one of its ends is
+in TIME_WAIT.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import os
+import struct
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+_ESTABLISHED, _LISTENING = "01", "0A"
+_ATTEMPTING = "02"
+
+
+@dataclass(frozen=True)
+class RunningNode:
+    service: str
+    addresses: tuple[str, ...]
+    pid: int
+
+
+@dataclass(frozen=True)
+class _Socket:
+    address: str
+    port: int
+    peer_address: str
+    peer_port: int
+    state: str
+
+
+class NodeNetworks:
+    """Collects the connections between services, each time that `sample` is called."""
+
+    def __init__(self, nodes: Sequence[RunningNode]) -> None:
+        self._nodes = nodes
+        self._services = {address: e.service for e in reversed(nodes) for address in e.addresses}
+        self._listening: dict[str, set[int]] = {each.service: set() for each in nodes}
+        self.links: dict[tuple[str, str], None] = {}
+        # An open file keeps working when a container restarts, because its network stays.
+        self._files = {
+            (node, name): os.open(path, os.O_RDONLY)
+            for node in nodes
+            for name in ("tcp", "tcp6", "dev")
+            if (path := Path(f"/proc/{node.pid}/net/{name}")).exists()
+        }
+
+    def close(self) -> None:
+        for descriptor in self._files.values():
+            os.close(descriptor)
+
+    def ports(self, service: str) -> list[int]:
+        """Return the ports on which other hosts could connect to a service, as last sampled."""
+        return sorted(self._listening.get(service, ()))
+
+    def sample(self) -> set[tuple[str, int, str]]:
+        """Return the open connections, each as its client, the client's port and its server."""
+        sockets = [(node.service, each) for node in self._nodes for each in self._sockets(node)]
+        for service, each in sockets:
+            if each.state == _LISTENING and not ipaddress.ip_address(each.address).is_loopback:
+                self._listening[service].add(each.port)
+        found = set()
+        for service, each in sockets:
+            peer = self._services.get(each.peer_address, service)
+            if peer == service or each.state == _ATTEMPTING:
+                continue
+            if each.port in self._listening[service]:
+                self.links[peer, service] = None
+            elif each.peer_port in self._listening[peer]:
+                self.links[service, peer] = None
+                found |= {(service, each.port, peer)} if each.state == _ESTABLISHED else set()
+        return found
+
+    def received(self) -> dict[str, int]:
+        """Return the number of packets that each service has received from other hosts."""
+        counts = dict.fromkeys(self._listening, 0)
+        for node in self._nodes:
+            for line in self._lines(node, "dev")[2:]:
+                interface, _, counters = line.partition(":")
+                counts[node.service] += 0 if interface.strip() == "lo" else int(counters.split()[1])
+        return counts
+
+    def ages(self) -> dict[str, float]:
+        """Return the seconds since the start of each service."""
+        found = {}
+        for node in self._nodes:
+            with contextlib.suppress(OSError):
+                ticks = Path(f"/proc/{node.pid}/stat").read_text().rpartition(")")[2].split()[19]
+                started = int(ticks) / os.sysconf("SC_CLK_TCK")
+                found[node.service] = time.clock_gettime(time.CLOCK_BOOTTIME) - started
+        return found
+
+    def _sockets(self, node: RunningNode) -> Iterator[_Socket]:
+        for line in (*self._lines(node, "tcp")[1:], *self._lines(node, "tcp6")[1:]):
+            _, local, peer, state, *_ = line.split()
+            yield _Socket(*_endpoint(local), *_endpoint(peer), state)
+
+    def _lines(self, node: RunningNode, name: str) -> list[str]:
+        if (descriptor := self._files.get((node, name))) is None:
+            return []
+        with open(descriptor, closefd=False) as file:
+            file.seek(0)
+            return file.readlines()
+
+
+def _endpoint(text: str) -> tuple[str, int]:
+    """Decode an address, whose 32-bit words are in the host's byte order, and its port."""
+    digits, _, port = text.partition(":")
+    words = [int(digits[at : at + 8], 16) for at in range(0, len(digits), 8)]
+    address = ipaddress.ip_address(struct.pack(f"={len(words)}I", *words))
+    return str(getattr(address, "ipv4_mapped", None) or address), int(port, 16)
