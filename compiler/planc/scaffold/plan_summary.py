@@ -108,6 +108,9 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
         yield f"{found} to or from {_some(alone)}, so no connection is cut there"
+    for name in facts.unsteady:
+        if settings.get(name, {}).get("restart", "no") == "no":
+            yield f"{name} exited during the start; without a `restart` policy, that fails a run"
     tested = facts.reached | {each.service for each in facts.entries if each.operations}
     if unchecked := [
         e for e in plan.services if "healthcheck" not in settings[e] and e not in tested

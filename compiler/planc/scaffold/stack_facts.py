@@ -73,6 +73,8 @@ class StackFacts:
     """The services to which another one keeps a connection open."""
     jobs: list[str] = field(default_factory=list)
     """The services that exit by themselves, although no other service waits for that."""
+    unsteady: list[str] = field(default_factory=list)
+    """The services that exited with an error during the start, and were restarted."""
     start_seconds: dict[str, float] = field(default_factory=dict)
     """The time from the start of each service until the whole stack responded."""
     notes: list[str] = field(default_factory=list)

@@ -23,7 +23,8 @@ _ATTEMPTING = "02"
 class RunningNode:
     service: str
     addresses: tuple[str, ...]
-    pid: int
+    pid: int | None
+    """None while it restarts."""
 
 
 @dataclass(frozen=True)
@@ -67,8 +68,10 @@ class NodeNetworks:
                 self._listening[service].add(each.port)
         found = set()
         for service, each in sockets:
+            # Services that share a network have the same sockets, which count for its owner.
             peer = self._services.get(each.peer_address, service)
-            if peer == service or each.state == _ATTEMPTING:
+            is_own = self._services.get(each.address) == service
+            if peer == service or not is_own or each.state == _ATTEMPTING:
                 continue
             if each.port in self._listening[service]:
                 self.links[peer, service] = None

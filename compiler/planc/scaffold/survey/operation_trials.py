@@ -36,6 +36,7 @@ _VISIBLE_WITHIN = 3.0
 _RESTART_SECONDS = 15.0
 _PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "take")
 _ID = re.compile(r"(?i)_?(id|uuid|key|slug|code)|\w+_?id")
+_VERB = re.compile(r"\.[A-Z][a-z]+(?=\w*$)")
 _NUMBERS = itertools.count(FIRST_NUMBER)
 """All entry points share the numbers, because several may lead to one database."""
 
@@ -261,7 +262,8 @@ def _with_key(request: Request) -> Request:
 def _belongs(keyed: Request, create: Request) -> bool:
     """Return whether a request names a member of the collection that another one adds to."""
     if create.method == "GRPC":
-        return keyed.path.rpartition(".")[0] == create.path.rpartition(".")[0]
+        # `Notes.GetNote` belongs to `Notes.CreateNote`.
+        return _VERB.sub("", keyed.path) == _VERB.sub("", create.path)
     collection = (create.route or create.path).partition("?")[0].partition(KEY)[0].rstrip("/")
     own = keyed.route.partition(KEY)[0].rstrip("/")
     return own.rstrip("s") == collection.rstrip("s")

@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +15,7 @@ from planc.analysis.schema_file_loader import load_document
 from planc.scaffold.openapi_requests import Api, with_varied_bodies
 from planc.scaffold.stack_facts import MAX_ENTRIES, NEEDS_LOGIN, Entry, StackFacts
 from planc.scaffold.survey.api_descriptions import api_through, served_description
-from planc.scaffold.survey.http_sender import HttpSender
+from planc.scaffold.survey.http_sender import HttpSender, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
 from planc.scaffold.survey.operation_trials import OperationTrials
 from planc.scaffold.survey.path_search import Candidate, PathProbe, search_paths
@@ -22,10 +23,10 @@ from planc.scaffold.survey.source_hints import read_source_hints
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.json_schema import Document
 
-SECONDS_PER_ENTRY = 90.0
+_SECONDS_PER_ENTRY = 90.0
 _MAX_SURVEYED = 6
-_RESPONDS_WITHIN = 60.0
-"""Seconds for a proxy that is ready before the service behind it."""
+_STARTS_WITHIN, _MAY_START_WITHIN, _POLL_SECONDS = 60.0, 10.0, 0.25
+"""Seconds for a published port, and for a service that may never open one."""
 _QUIET_SECONDS = 2.0
 """Seconds without requests, after which only lasting connections are still open."""
 _STARTING = (502, 503, 504)
@@ -52,17 +53,18 @@ class SurveyOrder:
 def survey(order_file: str, *groups: Any) -> bool:
     """Survey the stack, and replace the pickled order with the pickled facts."""
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
-    nodes, exited = [], []
-    for service, group in zip(order.services, groups, strict=True):
-        members = list(group)
-        running = [each for each in members if each.pid]
-        exited += [] if running or any(each.restarts for each in members) else [service]
-        for each in running:
-            addresses = (each.placement.address, each.placement.address6)
-            nodes.append(RunningNode(service, tuple(filter(None, addresses)), each.pid))
+    members = dict(zip(order.services, map(list, groups), strict=True))
+    jobs = [name for name, each in members.items() if not any(e.pid or e.restarts for e in each)]
+    nodes = [
+        RunningNode(name, tuple(filter(None, (e.placement.address, e.placement.address6))), e.pid)
+        for name, each in members.items()
+        for e in each
+        if name not in jobs
+    ]
     with closing(NodeNetworks(nodes)) as networks:
         facts = StackSurvey(order, nodes, networks).facts()
-    facts.jobs = exited
+    facts.jobs = jobs
+    facts.unsteady = [name for name, each in members.items() if any(e.restarts for e in each)]
     Path(order_file).write_bytes(pickle.dumps(facts))
     return True
 
@@ -81,16 +83,18 @@ class StackSurvey:
     def facts(self) -> StackFacts:
         facts, networks = self._facts, self._networks
         networks.sample()
-        entries = list(self._responding(self._order.entries))
-        if not entries:
-            entries = list(self._responding([Entry(each, 0) for each in self._order.own]))
-            facts.notes += (
-                f"no published port responds, so requests go to port {e.port} of {e.service}"
-                for e in entries[:MAX_ENTRIES]
-            )
+        entries = list(self._responding(self._order.entries, _STARTS_WITHIN))
         facts.start_seconds = networks.ages()
         for entry in entries[:_MAX_SURVEYED]:
             self._explore(entry)
+        if not any(each.operations or each.rejected for each in entries):
+            tried = {each.service for each in entries}
+            inner = [Entry(each, 0) for each in self._order.own if each not in tried]
+            entries = list(self._responding(inner, _MAY_START_WITHIN))
+            for entry in entries[:_MAX_SURVEYED]:
+                self._explore(entry)
+            if any(each.operations for each in entries):
+                facts.notes.append("no published port responds, so requests go to an inner one")
         facts.entries = _without_repeats(entries[:_MAX_SURVEYED])
         if skipped := [*facts.entries[MAX_ENTRIES:], *entries[_MAX_SURVEYED:]]:
             names = ", ".join(f"{each.service}:{each.port}" for each in skipped)
@@ -104,28 +108,59 @@ class StackSurvey:
         facts.links = sorted(networks.links)
         return facts
 
-    def _responding(self, entries: Sequence[Entry]) -> Iterator[Entry]:
-        deadline = time.monotonic() + _RESPONDS_WITHIN
-        for wanted in (each for each in entries if each.service in self._addresses):
-            for port in [wanted.port] if wanted.port else self._http_ports(wanted.service):
+    def _responding(self, entries: Sequence[Entry], seconds: float) -> Iterator[Entry]:
+        """Yield the entry points that speak HTTP or gRPC, after waiting for them to start."""
+        deadline = time.monotonic() + seconds
+        entries = [each for each in entries if each.service in self._addresses]
+        # A service without a healthcheck may count as ready before it listens.
+        services = {each.service for each in entries}
+        while time.monotonic() < deadline and services - {
+            each.service for each in entries if self._open_ports(each)
+        }:
+            time.sleep(_POLL_SECONDS)
+            self._networks.sample()
+        for wanted in entries:
+            for port in self._open_ports(wanted):
                 entry = replace(wanted, port=port, operations=[], rejected=[], omitted=[])
-                sender = self._sender(entry)
-                while (status := sender.get(f"{entry.prefix}/").status) in _STARTING:
+                while (status := self._sender(entry).get(f"{entry.prefix}/").status) in _STARTING:
                     if time.monotonic() > deadline:
                         break
-                    time.sleep(0.25)
-                if status:
-                    yield entry
+                    time.sleep(_POLL_SECONDS)
+                yield entry if status else replace(entry, protocol="grpc")
 
-    def _http_ports(self, service: str) -> list[int]:
-        ports = self._networks.ports(service)
-        return [each for each in ports if WELL_KNOWN_NAMES.get(each, "http") == "http"][:3]
+    def _open_ports(self, entry: Entry) -> list[int]:
+        ports = self._networks.ports(entry.service)
+        if entry.port:
+            return [each for each in ports if each == entry.port]
+        return [e for e in ports if WELL_KNOWN_NAMES.get(e, "http") in ("http", "grpc")][:3]
+
+    def _explore_grpc(self, entry: Entry) -> None:
+        if not find_spec("grpc"):
+            self._facts.notes.append(
+                f"port {entry.port} of {entry.service} does not speak HTTP/1; "
+                "if it serves gRPC, install planc's extra `grpc` and generate the plan again"
+            )
+            return
+        from planc.scaffold.survey.grpc_methods import GrpcSender
+
+        address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
+        with closing(GrpcSender(address, entry.port, deadline)) as sender:
+            entry.source = "gRPC reflection"
+            self._try(entry, sender, list(sender.candidates()))
+        if not entry.operations and not entry.rejected:
+            self._facts.notes.append(
+                f"no request goes to port {entry.port} of {entry.service}, "
+                "which offers neither plain HTTP nor gRPC reflection"
+            )
 
     def _sender(self, entry: Entry) -> HttpSender:
-        deadline = time.monotonic() + SECONDS_PER_ENTRY
+        deadline = time.monotonic() + _SECONDS_PER_ENTRY
         return HttpSender(self._addresses[entry.service], entry.port, entry.host, deadline)
 
     def _explore(self, entry: Entry) -> None:
+        (self._explore_grpc if entry.protocol == "grpc" else self._explore_http)(entry)
+
+    def _explore_http(self, entry: Entry) -> None:
         probe = PathProbe(self._sender(entry))
         probe.get(f"{entry.prefix}/")
         self._networks.sample()
@@ -135,24 +170,29 @@ class StackSurvey:
             new = [each for each in api.requests if each.label not in candidates]
             sources += [source] if new else []
             entry.omitted += api.omitted if new else ()
-            for each in new:
-                if each.is_harmless:
-                    candidates[each.label] = Candidate(with_varied_bodies(each))
-                else:
-                    entry.omitted.append(f"{each.label} (a stream, or it may stop the service)")
+            candidates |= {each.label: Candidate(with_varied_bodies(each)) for each in new}
         if candidates:
             entry.source = " and ".join(sources)
-            self._try(entry, list(candidates.values()))
+            self._try(entry, self._sender(entry), list(candidates.values()))
         is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
         if not entry.operations and not is_locked:
             known = [f"{entry.prefix}/", *self._order.health_paths.get(entry.service, ())]
             known += [entry.prefix] if entry.prefix else []
             entry.source = "the paths that answer"
-            self._try(entry, search_paths(PathProbe(self._sender(entry)), self._hints, known))
+            found = search_paths(PathProbe(self._sender(entry)), self._hints, known)
+            self._try(entry, self._sender(entry), found)
 
-    def _try(self, entry: Entry, candidates: Sequence[Candidate]) -> None:
-        trials = OperationTrials(entry, self._sender(entry), self._networks)
-        trials.run(candidates, may_write=self._order.may_write)
+    def _try(self, entry: Entry, sender: Sender, candidates: Sequence[Candidate]) -> None:
+        firsts = [each.forms[0] for each in candidates]
+        entry.omitted += (
+            f"{each.label} (a stream, or it may stop the service)"
+            for each in firsts
+            if not each.is_harmless
+        )
+        harmless = [each for each in candidates if each.forms[0].is_harmless]
+        OperationTrials(entry, sender, self._networks).run(
+            harmless, may_write=self._order.may_write
+        )
 
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
@@ -161,8 +201,10 @@ class StackSurvey:
             path, document = served
             folder = path.rpartition("/")[0]
             yield f"its description at {path}", api_through(probe, document, [folder, *prefixes])[0]
-        for service in (each for each in self._order.own if each != entry.service):
-            for port in self._http_ports(service):
+        for service in (each for each in self._order.own if each in self._addresses):
+            if service == entry.service:
+                continue
+            for port in self._open_ports(Entry(service, 0)):
                 if (service, port) not in self._served:
                     inner = PathProbe(self._sender(Entry(service, port)))
                     self._served[service, port] = served_description(inner)

@@ -51,7 +51,10 @@ class Reflection:
 
 
 def _method(name: str, files: list[descriptor_pb2.FileDescriptorProto]) -> Method:
-    found = schema.find_method(name, schema.services_of(files))
+    return _described(schema.find_method(name, schema.services_of(files)))
+
+
+def _described(found: Descriptor) -> Method:
     return Method(
         f"/{found.containing_service.full_name}/{found.name}",
         found.input_type,
@@ -72,12 +75,7 @@ async def reflected_method(name: str, exchange: Exchange) -> Method:
     """Ask a server for the descriptors of a method. Raises SchemaError."""
     service = schema.split_method(name)[0]
     with _valid_responses():
-        for path in _REFLECTION_PATHS:
-            if (listing := await exchange(path, _request(_LIST_SERVICES, "*"))) is not None:
-                break
-        else:
-            raise SchemaError("the server does not offer gRPC reflection", _NAME_THE_FILE)
-        known = [each.decode() for each in _fields(listing, _SERVICES, 1, 1)]
+        path, known = await _listed_services(exchange)
         try:
             service = schema.find_service(service, known)
         except SchemaError:
@@ -87,6 +85,24 @@ async def reflected_method(name: str, exchange: Exchange) -> Method:
         else:
             files = await _files_with([service], (), path, exchange)
     return _linked_method(name, Reflection(path, files))
+
+
+async def reflected_methods(exchange: Exchange) -> list[Method]:
+    """Ask a server for the methods of all the services that it lists. Raises SchemaError."""
+    with _valid_responses():
+        path, known = await _listed_services(exchange)
+        encoded = await _files_with(known, (), path, exchange)
+        files = [descriptor_pb2.FileDescriptorProto.FromString(each) for each in encoded]
+    services = [each for each in schema.services_of(files) if each.full_name in known]
+    return [_described(method) for each in services for method in each.methods]
+
+
+async def _listed_services(exchange: Exchange) -> tuple[str, list[str]]:
+    """Return the path of the server's reflection, and the names of its services."""
+    for path in _REFLECTION_PATHS:
+        if (listing := await exchange(path, _request(_LIST_SERVICES, "*"))) is not None:
+            return path, [each.decode() for each in _fields(listing, _SERVICES, 1, 1)]
+    raise SchemaError("the server does not offer gRPC reflection", _NAME_THE_FILE)
 
 
 async def with_types_in(value: Any, method: Method, exchange: Exchange) -> Method:
