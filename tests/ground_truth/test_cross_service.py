@@ -13,6 +13,7 @@ OPERATIONS = f"""{CLIENT}
   slow() GET "/slow" returns json.value
   count() GET "/shipments" returns len(json.value)
   serials() GET "/serials" returns json.value
+  order(number) GET "/order/{{number}}" returns json.value
   timeout 3s"""
 EXTRAS = """
 import asyncio
@@ -32,6 +33,9 @@ class Extras(Orders):
     async def on_serials(self, _):
         return list(range(1, len(self.rows) + 1))
 
+    async def on_order(self, key):
+        return next((order for number, order in self.rows if str(number) == key), Status(404))
+
     async def on_later(self, key, value):
         asyncio.get_running_loop().call_later(0.5, self.prices.__setitem__, key, value)
 
@@ -43,6 +47,7 @@ RUN = "run traffic for 2s\n"
 PLACE = "expect every acknowledged api.place"
 ONCE = "appears exactly once in call api.shipments() within"
 BY_RESULT = f"{RUN}{PLACE} by {{ number: result }} {ONCE} 1s"
+LOOKUP = f"{RUN}{PLACE} appears at least once in call api.order(result) within 1s"
 CACHE = "expect call api.cached(k) agrees with call api.stored(k)"
 LATER = 'http PUT "{url(n1, http)}/later/a" json { value: 2 }'
 
@@ -85,6 +90,20 @@ CASES = {
     "a duplicate under a new id": ("applies_twice", BY_RESULT, "inconclusive", "nothing else"),
     "a duplicate under a new id, and nothing else": (
         "applies_twice", f"{BY_RESULT} and nothing else", "failed", "unexplained",
+    ),
+    "a lookup of each operation": ("healthy", LOOKUP, "passed", "acknowledged operations appeared"),
+    "a lookup of a dropped write": ("drops_writes", LOOKUP, "failed", "missing"),
+    "a lookup that fails": (
+        "healthy", f'{RUN}{PLACE} appears at least once in '
+        'http GET "{url(n1, http)}/broken/{v}" within 1s', "inconclusive", "could never be read",
+    ),
+    "a variable with the name of a parameter": (
+        "healthy", f'let v = "none"\n{RUN}{PLACE} by result appears at least once in '
+        "call api.order(v) within 1s", "failed", "missing",
+    ),
+    "fresh numbers next to those of a workload": (
+        "healthy", f"{RUN}repeat 3 times {{\n wait until call api.place(unique_number()) "
+        f"within 1s\n}}\n{PLACE} {ONCE} 1s", "passed", "none twice",
     ),
     "calls": (
         "healthy", f'call api.place("a")\ncall api.place(7)\n{PLACE} {ONCE} 1s',

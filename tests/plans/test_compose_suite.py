@@ -62,3 +62,14 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     assert verdicts == ["failed"], output
     assert "the last fault was `restart db for 1s`" in output
     assert "gateway was not ready: exec" in output
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_the_generated_plan_finds_data_outside_a_volume(stack: Path) -> None:
+    (stack / "compose.override.yaml").write_text("services: {db: {volumes: !reset []}}\n")
+    output, _ = planc(stack, "init")
+    assert "api -> cache, api -> db, gateway -> api, worker -> cache, worker -> db" in output
+    assert "each acknowledged POST /orders is read back: GET /orders/{id}" in output
+    output, verdicts = planc(stack, "run", "-k", "replaced")
+    assert verdicts == ["failed"], output

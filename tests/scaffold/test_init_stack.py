@@ -75,12 +75,12 @@ MISSING_FOR_DOCKER = init._missing_for_docker
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     # The probe of the engine is another process.
-    monkeypatch.setattr(init, "_missing_for_docker", lambda root: ())
+    monkeypatch.setattr(init, "_missing_for_docker", lambda root: ["start an engine"])
 
 
 def plan(capsys: pytest.CaptureFixture[str]) -> str:
     """Run `planc init`, and return its plan with single spaces."""
-    for command in (["init"], ["check"], ["fmt", "--check"], ["lint"]):
+    for command in (["init", "--no-start"], ["check"], ["fmt", "--check"], ["lint"]):
         assert main(command) == 0, capsys.readouterr().out
     return re.sub(" +", " ", Path("plans/stack.plan").read_text())
 
@@ -103,16 +103,18 @@ def test_services_and_dependencies_get_faults_and_jobs_do_not(
     text = plan(capsys)
     services = ["web_app", "search", "queue", "postgres", "db", "worker"]
     links = {("web_app", "search"), ("web_app", "db"), ("web_app", "queue"), ("worker", "db")}
-    assert re.findall(r"restart (\w+)", text) == services
-    assert re.findall(r"wait until ready\((\w+)\)", text) == services
-    assert set(re.findall(r"partition (\w+) \| (\w+)", text)) == links
-    assert set(re.findall(r"slow links between (\w+) and (\w+)", text)) == links
-    assert text.count("recovery()") == len(services) + 2 * len(links)
+    assert f"for target in [{', '.join(services)}] {{" in text
+    assert set(re.findall(r"ready\((\w+)\)", text)) == set(services)
+    outages = re.findall(r"stop (\w+)\n restart (.*)", text)
+    assert {(client, server) for server, each in outages for client in each.split(", ")} == links
+    assert "for target in [search, queue, db] {" in text
+    assert "cut connections of target" in text
+    assert "idle-faults" not in text
     assert "extend seed_data {" in text
     assert "secret" not in text
 
 
-@pytest.mark.parametrize("name", ["client", "zone", "recovery"])
+@pytest.mark.parametrize("name", ["client", "zone", "recovery", "target", "result"])
 def test_a_service_can_be_named_like_a_keyword(
     name: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -129,9 +131,9 @@ def test_a_swagger_file_becomes_a_client(capsys: pytest.CaptureFixture[str]) -> 
     assert "client web_app_client over http on port 3000" in text
     assert 'get_get() GET "/v1/pets/7"' in text
     assert 'POST "/v1/login?q=a+b&q=c" header "X-Id" "{{a}}"' in text
-    assert 'body "u=example"' in text
-    assert r'"a \"{{b}}\"\n# c"' in text
-    assert "mix get_get 34%, put_pets_id 33%, post_login 33%" in text
+    assert 'body "u=example{n}"' in text
+    assert r'"a \"{{b}}\"\n# c{n}"' in text
+    assert "mix post_login 34%, put_pets_id 33%, get_get 33%" in text
     output = capsys.readouterr().out
     assert "left out POST /photo: it uploads a file" in output
     assert "left out GET /broken: its description is malformed" in output
@@ -143,7 +145,7 @@ def test_an_openapi_file_belongs_to_the_service_that_is_built_from_its_folder(
     shutil.copytree(SUITE, ".", ignore=shutil.ignore_patterns("*.plan"), dirs_exist_ok=True)
     text = plan(capsys)
     assert "workload gateway_traffic on gateway" in text
-    assert 'set_price() PUT "/prices/example" json { cents: 1 }' in text
+    assert 'place_order(number n) POST "/orders" json { item: "example{n}" }' in text
     assert "wait until call gateway_client.get_order() on gateway has code < 500" in text
 
 
@@ -180,7 +182,42 @@ def test_a_broken_file_is_reported_with_its_line(
     assert list(files()) == [Path("compose.yaml")]
 
 
-def test_a_refused_service_can_be_left_out_of_the_plan(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_refused_service_is_left_out(capsys: pytest.CaptureFixture[str]) -> None:
+    agent = "  agent: {image: x, privileged: true, depends_on: [db]}\n"
+    Path("compose.yaml").write_text(STACK + agent)
+    text = plan(capsys)
+    assert text.count("agent") == text.count('use "compose.yaml" without agent') == 1
+    assert "`compose: {allow: [privileged]}`" in capsys.readouterr().out
+
+
+def test_the_plan_of_a_large_stack_is_short(capsys: pytest.CaptureFixture[str]) -> None:
+    names = [f"s{number}x" for number in range(40)]
+    services = {name: {"image": "x", "depends_on": names[:at]} for at, name in enumerate(names)}
+    Path("compose.yaml").write_text(json.dumps({"services": services}))
+    text = plan(capsys)
+    assert len(text.splitlines()) < 120
+    assert "to keep the run short" in capsys.readouterr().out
+
+
+def test_a_plan_without_a_request_cannot_pass(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text("services: {db: {image: x}, worker: {image: y}}")
+    text = plan(capsys)
+    assert text.count("expect reached") == text.count("scenario ")
+    assert "no dependency to or from db, worker" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("place", "served"), [("web", ["notes_web"]), ("doc", [])])
+def test_a_description_goes_to_no_service_without_evidence(
+    place: str, served: list[str], capsys: pytest.CaptureFixture[str]
+) -> None:
+    services = {f"notes-{e}": {"image": e, "expose": [3000]} for e in ("sync", "web")}
+    Path("compose.yaml").write_text(json.dumps({"services": services}))
+    Path(place).mkdir()
+    Path(place, "openapi.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
+    assert re.findall(r"workload \w+ on (\w+)", plan(capsys)) == served
+
+
+def test_the_only_service_is_reported_if_it_is_refused(capsys: pytest.CaptureFixture[str]) -> None:
     Path("compose.yaml").write_text("services:\n  a: {image: x, privileged: true}\n")
     assert main(["init"]) == 2
     assert "refused" in capsys.readouterr().out
@@ -201,7 +238,10 @@ def test_a_missing_engine_is_reported_with_a_fix(
     monkeypatch.setenv("DOCKER_HOST", f"unix://{Path.cwd()}/missing.sock")
     Path("compose.yaml").write_text(STACK)
     assert main(["init"]) == 0
-    assert re.search("before the first run: .*install docker", capsys.readouterr().out)
+    output = capsys.readouterr().out
+    assert re.search("before the first run: .*install docker", output)
+    assert "could not observe the stack" in output
+    assert "rm plans/stack.plan && planc init\n" in output
 
 
 @pytest.mark.process

@@ -49,7 +49,7 @@ class ApiDeclarations:
         request = operation.request
         name = self._declare(request, self._key_of(operation))
         argument = _FRESH if request.is_unique else ""
-        self._checks.append(f"{self.call(name, argument)}{self._status(operation.statuses)}")
+        self._checks.append(f"{self.call(name, argument)}{self._wanted(operation)}")
         if read := operation.read_back:
             body = "text(message)" if read.method == "GRPC" else "text"
             found = f" returns if {body} contains {literal(operation.marker)} then n else none"
@@ -87,11 +87,12 @@ class ApiDeclarations:
         keys = (f".{e}" if _key(str(e)) == e else f"[{literal(e)}]" for e in operation.key_place)
         return f" returns {body}{''.join(keys)}"
 
-    def _status(self, statuses: range) -> str:
+    def _wanted(self, operation: Operation) -> str:
         if self.entry.protocol == "grpc":
             return ""
+        statuses, rows = operation.statuses, " and count(json) > 0" * operation.has_rows
         least = f"code >= {statuses.start} and " if statuses.start > 200 else ""
-        return f" has {least}code < {statuses.stop}"
+        return f" has {least}code < {statuses.stop}{rows}"
 
     def call(self, name: str, arguments: str) -> str:
         return f"call {self.client}.{name}({arguments}) on {self.group}"

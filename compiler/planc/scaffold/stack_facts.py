@@ -24,6 +24,8 @@ class Operation:
     """The statuses with which it must respond after a fault."""
     reaches: frozenset[str] = frozenset()
     """The services that received packets when it was sent."""
+    has_rows: bool = False
+    """Whether it lists something in a fresh stack. Some servers answer an error with `[]`."""
     key_place: Place | None = None
     """Where the response has the id of what it created."""
     key_template: str = ""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import pickle
-import tempfile
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -14,12 +13,14 @@ from planc.emit.module_renderer import emit
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
+from planc.runner.report_dir import scratch_dir
 from planc.runner.request import RunRequest
 from planc.scaffold.api_declarations import literal
 from planc.scaffold.api_discovery import health_paths, published_entries, served_files
 from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_plan import StackNames
-from planc.scaffold.survey.stack_survey import SurveyOrder, survey
+from planc.scaffold.survey.stack_survey import SurveyOrder, conclude, survey
+from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES, port_of_image
 from planc_vocabulary.compose.stack import Stack, StackService
 
 _TIMEOUT = "30min"
@@ -36,10 +37,7 @@ def observe(
     """Start a stack, survey it and remove it. Raises NotObserved or KeyboardInterrupt."""
     order = _order(root, stack, jobs)
     # The scratch folder is inside the project, because a module finds the project from its path.
-    (root / ".planc").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(
-        prefix="init-", dir=root / ".planc", ignore_cleanup_errors=True
-    ) as scratch:
+    with scratch_dir(root / ".planc", "init-") as scratch:
         exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
         exchange.write_bytes(pickle.dumps(order))
         path = f"{config.plans}/survey.plan"
@@ -86,9 +84,8 @@ def _plan(
             yield f"extend {names.group(name)} {{ restart on-failure }}"
     groups = "".join(f", nodes({names.group(each)})" for each in order.services)
     yield from ('scenario "the stack is observed" {', f"timeout {_TIMEOUT}", "mortal")
-    # A job that no service waits for has exited by then.
-    yield "wait 1s"
-    yield f'python "{survey.__module__}:{survey.__name__}"({literal(str(exchange))}{groups})'
+    for step in (survey, conclude):
+        yield f'python "{step.__module__}:{step.__name__}"({literal(str(exchange))}{groups})'
     yield "}"
 
 
@@ -97,7 +94,11 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str]) -> SurveyOrder:
     services.sort(key=lambda each: stack.network_owner(each.name) != each.name)
     names = [each.name for each in services]
     folders = {each.name: list(_source_folders(root, each)) for each in services}
-    own = [each.name for each in services if "build" in each.settings or folders[each.name]]
+    own = [
+        each.name
+        for each in services
+        if "build" in each.settings or (folders[each.name] and not _is_database(each))
+    ]
     volumes = stack.resources.get("volumes", {}).values()
     return SurveyOrder(
         root,
@@ -109,6 +110,10 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str]) -> SurveyOrder:
         served_files(root, stack, names),
         may_write=not any(each and each.get("external") for each in volumes),
     )
+
+
+def _is_database(service: StackService) -> bool:
+    return WELL_KNOWN_NAMES.get(port_of_image(service) or 0, "http") != "http"
 
 
 def _source_folders(root: Path, service: StackService) -> Iterator[Path]:

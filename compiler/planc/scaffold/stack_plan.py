@@ -66,13 +66,19 @@ class StackPlan:
                 key=lambda each: (each not in facts.lasting, each not in facts.reached),
             )[:MAX_OUTAGES]
         }
-        # The service that holds the data needs no other, or it has a volume.
+        # A service may hold data if it needs no other, has a volume, or takes part in a write.
+        writing = {
+            name
+            for entry in facts.entries
+            for each in entry.operations
+            for name in (each.reaches if each.read_back else ())
+        }
         clients = {client for client, _ in facts.links}
         self.replaced = [
             each
             for each in self.restarted
             if each in facts.reached | servers
-            and (each not in clients or self._has_volume(each))
+            and (each not in clients or each in writing or self._has_volume(each))
             and facts.is_observed
         ]
         self._names = names = StackNames(stack)
@@ -160,8 +166,12 @@ class StackPlan:
         yield from ("", f"{self._recovery}()", *body, *self._final_checks(), "}", "")
 
     def _final_checks(self) -> list[str]:
-        if not self.apis:
-            comment = "# Keeps the run inconclusive. Delete it once the plan sends a request."
+        # The runtime counts a redirect or a conflict as a success, and cannot judge no load at all.
+        entries = [each.entry for each in self.apis]
+        statuses = [status for each in entries for _, status in each.rejected]
+        is_served = any(0 < status < 400 or status in (409, 412) for status in statuses)
+        if not any(each.operations for each in entries) and (is_served or not entries):
+            comment = "# Keeps the run inconclusive. Delete it once a request succeeds."
             return [comment, 'expect reached "a successful request"']
         return [line for each in self.apis for line in each.durability(_READ_BACK_BOUND)]
 

@@ -95,7 +95,7 @@ def _example(message: schema.Descriptor, depth: int) -> dict[str, Any]:
         if inner := field.message_type:
             if depth == _MAX_DEPTH or inner.full_name.startswith("google."):
                 continue
-            value = _example(inner, depth + 1)
+            value: Any = _example(inner, depth + 1)
         elif field.cpp_type == FieldDescriptor.CPPTYPE_STRING:
             value = example_for(field.name, "string")
         elif field.cpp_type in (FieldDescriptor.CPPTYPE_BOOL, FieldDescriptor.CPPTYPE_ENUM):

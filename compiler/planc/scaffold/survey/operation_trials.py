@@ -28,9 +28,12 @@ from planc.scaffold.survey.http_sender import Response, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks
 from planc.scaffold.survey.path_search import NO_ROUTE, Candidate, usual_steps
 
-_BURST, _BURST_SECONDS = 300, 15.0
-"""More writes than a scenario sends, to find a stock that runs out or a list that has pages."""
-_SHORT_BURST_SECONDS = 3.0
+_BURST, _BURST_SECONDS = 300, 4.0
+"""More writes than a scenario sends, to find a stock that runs out."""
+_MIN_LISTED, _LISTED_SECONDS = 110, 60.0
+"""More rows than the usual page has. A slow server gets this long to store them."""
+_BUDGET_SECONDS = 90.0
+"""The time after which no further operation is tried."""
 _VISIBLE_WITHIN = 3.0
 """Seconds in which a write that goes through a queue must become readable."""
 _RESTART_SECONDS = 15.0
@@ -49,6 +52,7 @@ class OperationTrials:
         self._entry = entry
         self._sender = sender
         self._networks = networks
+        self._deadline = time.monotonic() + _BUDGET_SECONDS
         self._reads: list[Operation] = []
         self._keyed: list[Candidate] = []
         self._statuses: dict[str, tuple[Request, int]] = {}
@@ -59,17 +63,17 @@ class OperationTrials:
         self._keyed = [each for each in candidates if _is_keyed(each.forms[0])]
         # Reads come first, so that those that succeed need nothing that the survey has written.
         for each in candidates:
-            if each.forms[0].is_read and not each.forms[0].has(KEY):
+            if each.forms[0].is_read and not each.forms[0].has(KEY) and self._has_time():
                 self._reads += filter(None, [self._try(each, each.forms[0])])
         writes = [e for e in candidates if not e.forms[0].is_read and not e.forms[0].is_removal]
         kept = self._writes(writes) if may_write else []
         reads = sorted(self._reads, key=_rank)
         covered = {step.label for each in kept for step in each.steps}
         reads = [each for each in reads if each.request.label not in covered]
-        if kept:
-            # A guessed write may have stored something that a read cannot handle.
-            working = [each for each in reads if self._send(each.request).is_ok]
-            reads, kept = (working, kept) if working or not reads else (reads, [])
+        # A guessed write may have stored something that a read cannot handle. If no read works any
+        # more, the writes have broken the service, and the plan does without them.
+        working = [each for each in reads if self._still_works(each)]
+        reads, kept = (working, kept) if working or not reads else (reads, [])
         entry = self._entry
         entry.operations = kept + reads[:MAX_READS]
         sent = {each.label for each in entry.requests}
@@ -85,6 +89,14 @@ class OperationTrials:
                 entry.omitted.append(f"{label} (left out to keep the plan short and repeatable)")
             else:
                 entry.rejected.append((request, status))
+
+    def _has_time(self) -> bool:
+        return time.monotonic() < self._deadline
+
+    def _still_works(self, read: Operation) -> bool:
+        response = self._send(read.request)
+        read.has_rows &= _has_rows(response)
+        return response.is_ok
 
     def _writes(self, candidates: Sequence[Candidate]) -> list[Operation]:
         """Return the writes in an order in which each has what it needs from the earlier ones."""
@@ -106,6 +118,8 @@ class OperationTrials:
     def _write(self, candidate: Candidate) -> Operation | None:
         best = None
         for request, key_template in _forms_of(candidate):
+            if not self._has_time():
+                break
             if (operation := self._try(candidate, request)) is None:
                 status = self._statuses.get(request.label, (request, 404))[1]
                 if status in NEEDS_LOGIN or (status in NO_ROUTE and not candidate.is_documented):
@@ -134,7 +148,8 @@ class OperationTrials:
             classes.add(response.status // 100 * 100)
         self._entry.slowest = max(self._entry.slowest, response.seconds)
         statuses = range(min(classes), max(classes) + 100)
-        return Operation(request, statuses, frozenset(reaches[0] & reaches[1]))
+        has_rows = request.method == "GET" and _has_rows(response)
+        return Operation(request, statuses, frozenset(reaches[0] & reaches[1]), has_rows)
 
     def _record(self, candidate: Candidate, request: Request, response: Response) -> None:
         if candidate.is_documented or response.status not in (0, *NO_ROUTE):
@@ -146,7 +161,9 @@ class OperationTrials:
             # A body that the service does not expect may have crashed it.
             deadline = time.monotonic() + _RESTART_SECONDS
             probe = min(self._reads, key=_rank).request
-            while not self._sender.send(probe).is_ok and time.monotonic() < deadline:
+            while self._has_time() and not self._sender.send(probe).is_ok:
+                if time.monotonic() > deadline:
+                    self._deadline = 0.0
                 time.sleep(0.2)
         return response
 
@@ -214,16 +231,19 @@ class OperationTrials:
     def _endures(self, write: Operation) -> bool:
         """Send a write many times. Drop its read-back unless that still shows all of them."""
         is_listed = write.read_back is not None and not write.read_back.has(KEY)
-        deadline = time.monotonic() + (_BURST_SECONDS if is_listed else _SHORT_BURST_SECONDS)
+        began, least = time.monotonic(), min(_BURST, _MIN_LISTED) * is_listed
         markers: list[str] = []
-        while len(markers) < _BURST and time.monotonic() < deadline:
+        while len(markers) < _BURST:
+            seconds = _LISTED_SECONDS if len(markers) < least else _BURST_SECONDS
+            if time.monotonic() - began > seconds:
+                break
             response = self._send(write.request, number := next(_NUMBERS))
             if response.status not in write.statuses:
                 self._statuses[write.request.label] = write.request, response.status
                 return False
             markers.append(str(filled(write.marker, number)))
         if write.read_back and is_listed:
-            is_enough = len(markers) == _BURST
+            is_enough = len(markers) >= least
             write.read_back = self._whole_list(write.read_back, markers) if is_enough else None
         return True
 
@@ -244,6 +264,10 @@ class OperationTrials:
 def _rank(read: Operation) -> tuple[int, bool]:
     """Order reads by how much of the stack they test."""
     return -len(read.reaches), bool(HEALTH.search(read.request.path))
+
+
+def _has_rows(response: Response) -> bool:
+    return isinstance(response.json, list) and bool(response.json)
 
 
 def _succeeded(request: Request, response: Response) -> bool:

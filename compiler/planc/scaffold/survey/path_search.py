@@ -96,7 +96,7 @@ def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> 
     live = [each for each in paths if KEY not in each and probe.exists(each)]
     live = [e for e in live if not (e.endswith("/") and e[:-1] in live)]
     found = [Candidate([_request("GET", e)]) for e in live if probe.get(e).status != 405]
-    found += forms
+    found = [*found, *forms] or [Candidate([_request("GET", known[0])])]
     writes = [e for e in live if probe.get(e).status == 405 or _has_list(probe.get(e).json)]
     writes += [e for e in paths if "POST" in methods[e] and (e in live or e[:-1] not in live)]
     targets = [("POST", each) for each in dict.fromkeys(writes)]

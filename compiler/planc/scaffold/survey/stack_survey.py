@@ -23,7 +23,8 @@ from planc.scaffold.survey.source_hints import read_source_hints
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.json_schema import Document
 
-_SECONDS_PER_ENTRY = 90.0
+_SECONDS_PER_ENTRY = 240.0
+"""The time after which a sender gives up. The trials end sooner by themselves."""
 _MAX_SURVEYED = 6
 _STARTS_WITHIN, _MAY_START_WITHIN, _POLL_SECONDS = 60.0, 10.0, 0.25
 """Seconds for a published port, and for a service that may never open one."""
@@ -51,20 +52,30 @@ class SurveyOrder:
 
 
 def survey(order_file: str, *groups: Any) -> bool:
-    """Survey the stack, and replace the pickled order with the pickled facts."""
+    """Survey the stack, and replace the pickled order with what `conclude` needs."""
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
-    members = dict(zip(order.services, map(list, groups), strict=True))
-    jobs = [name for name, each in members.items() if not any(e.pid or e.restarts for e in each)]
     nodes = [
         RunningNode(name, tuple(filter(None, (e.placement.address, e.placement.address6))), e.pid)
-        for name, each in members.items()
-        for e in each
-        if name not in jobs
+        for name, group in zip(order.services, groups, strict=True)
+        for e in group
+        if e.pid or e.restarts
     ]
     with closing(NodeNetworks(nodes)) as networks:
         facts = StackSurvey(order, nodes, networks).facts()
-    facts.jobs = jobs
-    facts.unsteady = [name for name, each in members.items() if any(e.restarts for e in each)]
+    pairs = zip(order.services, groups, strict=True)
+    facts.unsteady = [name for name, group in pairs if any(each.restarts for each in group)]
+    Path(order_file).write_bytes(pickle.dumps((order.services, facts)))
+    return True
+
+
+def conclude(order_file: str, *groups: Any) -> bool:
+    """Add what the nodes' states after the survey show, and leave only the facts in the file."""
+    services, facts = pickle.loads(Path(order_file).read_bytes())
+    for name, group in zip(services, groups, strict=True):
+        if not any(each.pid or each.restarts for each in group):
+            facts.jobs.append(name)
+    facts.links = [link for link in facts.links if set(link).isdisjoint(facts.jobs)]
+    facts.entries = [each for each in facts.entries if each.service not in facts.jobs]
     Path(order_file).write_bytes(pickle.dumps(facts))
     return True
 
@@ -190,9 +201,11 @@ class StackSurvey:
             if not each.is_harmless
         )
         harmless = [each for each in candidates if each.forms[0].is_harmless]
-        OperationTrials(entry, sender, self._networks).run(
-            harmless, may_write=self._order.may_write
-        )
+        # A tool such as a database's admin page is not the system under test.
+        self._networks.sample()
+        behind = {server for client, server in self._networks.links if client == entry.service}
+        may_write = self._order.may_write and bool({entry.service, *behind} & {*self._order.own})
+        OperationTrials(entry, sender, self._networks).run(harmless, may_write=may_write)
 
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
@@ -234,4 +247,10 @@ def _without_repeats(entries: Sequence[Entry]) -> list[Entry]:
         entry.operations = [e for e in before if e.request.method + e.request.path not in forwarded]
         entry.rejected = entry.rejected if entry.operations or not before else []
     ranked = sorted(entries, key=lambda e: -len({n for o in e.operations for n in o.reaches}))
-    return [each for each in ranked if each.operations or each.rejected]
+    # A port that only answers 404, such as a debugger's, is of interest only if it is the last.
+    notable = [
+        each
+        for each in ranked
+        if each.operations or any(e in NEEDS_LOGIN or e >= 500 for _, e in each.rejected)
+    ]
+    return notable or [each for each in ranked if each.rejected]

@@ -364,7 +364,9 @@ class ScenarioOutcome:
     def _mention_faults(self, *, step_failed: bool) -> None:
         """Name the fault before a failed step, and the faults that the plan allows to be idle."""
         summary, faults = self.recorder.summary, self.faults.all
-        if step_failed and len({each.record.line for each in faults}) > 1:
+        # The line of a stack's shared recovery check does not show which fault it followed.
+        is_stack = any(node.service.compose for node in self.topology.nodes())
+        if step_failed and faults and (is_stack or len({e.record.line for e in faults}) > 1):
             last = faults[-1].record
             summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
         if self.config.declaration.idle_faults:
