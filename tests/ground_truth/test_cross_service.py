@@ -99,7 +99,7 @@ CASES = {
     ),
     "a variable with the name of a parameter": (
         "healthy", f'let v = "none"\n{RUN}{PLACE} by result appears at least once in '
-        "call api.order(v) within 1s", "failed", "missing",
+        "call api.order(v) within 1s", "inconclusive", "could never be read",
     ),
     "fresh numbers next to those of a workload": (
         "healthy", f"{RUN}repeat 3 times {{\n wait until call api.place(unique_number()) "
