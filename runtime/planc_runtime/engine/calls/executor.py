@@ -49,6 +49,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.rolled_back import FLUSH
 
 T = TypeVar("T")
 
@@ -278,7 +279,8 @@ class CallExecutor:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
-        if traits_of(self._topology.world.name).simulated:
+        is_flush = on is not None and isinstance(text, str) and text == FLUSH
+        if traits_of(self._topology.world.name).simulated and not is_flush:
             raise NotSupported(
                 self._topology.world.name,
                 "run programs",

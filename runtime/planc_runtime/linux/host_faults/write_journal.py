@@ -11,6 +11,7 @@ supervisor or by `power_loss`.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import stat
@@ -105,7 +106,7 @@ class Journal:
 
     def changed_files(self) -> list[str]:
         """Return a path for each file that has unsynced changes."""
-        paths = {os.lstat(path).st_ino: path for path in files_below(self.data)}
+        paths = dict(_inodes_below(self.data))
         return [path for inode, path in paths.items() if inode in self.contents.changed]
 
     def synced_file(self, file: str, path: str, written: Range = (0, 0)) -> None:
@@ -128,11 +129,26 @@ class Journal:
 
     def synced(self) -> None:
         """Record a sync of the whole file system."""
+        self.notice_new_files()
         self.names.synced()
-        for file_stat in map(os.lstat, self.changed_files()):
-            self.contents.synced(file_stat.st_ino, file_stat.st_size)
-        if self._mapped:
-            self.record_untracked("changed through memory after a sync of the whole disk")
+        for path in self.changed_files():
+            self._synced_path(path)
+
+    def _synced_path(self, path: str) -> None:
+        # The node may be removing the file.
+        with contextlib.suppress(FileNotFoundError):
+            self.synced_file(path, path)
+
+    def synced_by_command(self, path: str | None) -> None:
+        """Record a sync by a process that is not intercepted otherwise, such as that of `exec`.
+
+        `path` is the resolved path of a file or directory, or None for the whole file system.
+        """
+        if path is None:
+            self.synced()
+        elif self.holds(f"{path}/"):
+            self.notice_new_files()
+            self._synced_path(path)
 
     def save(self) -> None:
         self.notice_new_files()
@@ -166,12 +182,27 @@ class Journal:
         self.unseen, self.seen = state["unseen"], state["seen"]
 
 
+def sync_saved(data: str, store: str, path: str | None) -> None:
+    """Record the sync of a command in the journal of a node that is down, if it has one."""
+    if journal_path(Path(store)).exists():
+        journal = Journal.open(data, store)
+        try:
+            journal.synced_by_command(path)
+        finally:
+            journal.save()
+
+
 def files_below(root: Path) -> Iterator[str]:
+    return (path for _, path in _inodes_below(root))
+
+
+def _inodes_below(root: Path) -> Iterator[tuple[int, str]]:
+    """Yield the inode and path of each regular file. A running node may remove one meanwhile."""
     for folder, _, names in os.walk(root):
-        for name in names:
-            path = os.path.join(folder, name)
-            if stat.S_ISREG(os.lstat(path).st_mode):
-                yield path
+        for path in (os.path.join(folder, name) for name in names):
+            with contextlib.suppress(FileNotFoundError):
+                if stat.S_ISREG((found := os.lstat(path)).st_mode):
+                    yield found.st_ino, path
 
 
 def journal_path(store: Path) -> Path:
