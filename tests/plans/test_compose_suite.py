@@ -60,7 +60,7 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     planc(stack, "init")
     output, verdicts = planc(stack, "run", "-k", "restarted")
     assert verdicts == ["failed"], output
-    assert "the last fault was `restart db for 1s`" in output
+    assert "the last fault was `start db`" in output
     assert "gateway was not ready: exec" in output
 
 

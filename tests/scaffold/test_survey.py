@@ -116,7 +116,7 @@ def test_a_served_description_gives_writes_that_are_read_back(serve: Serve) -> N
 
     assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
     assert 'json { title: "example{n}", language: "aa" } returns json.id' in plan
-    assert "call api_client.add_note(unique_number()) on api has code < 300" in plan
+    assert "wait until call api_client.add_note_and_find(unique_number()) on api" in plan
     assert "appears at least once in call api_client.find_add_note(result, n)" in plan
     assert "/sales" not in plan
     assert "/shutdown" not in plan
@@ -173,11 +173,12 @@ def test_an_echo_of_the_key_is_no_read_back(serve: Serve) -> None:
     entry, plan, summary = surveyed(serve(app))
 
     assert 'PUT "/counts/key{n}" json { count: n }' in plan
+    assert "put_count(unique_number()) on api has code < 300" in plan
     assert not read_backs(entry)
     assert "whether these writes survive" in summary
 
 
-def test_a_form_that_redirects_must_keep_redirecting(serve: Serve) -> None:
+def test_a_form_that_redirects_is_read_back(serve: Serve) -> None:
     app, lines = FastAPI(openapi_url=None), list[str]()
 
     @app.post("/sign")
@@ -193,7 +194,7 @@ def test_a_form_that_redirects_must_keep_redirecting(serve: Serve) -> None:
 
     assert [each.label for each in entry.requests] == ["POST /sign", "GET /"]
     assert read_backs(entry) == {"POST /sign": "/"}
-    assert "has code >= 300 and code < 400" in plan
+    assert "until found == n" in plan
     assert "ok on 301, 302" in plan
 
 

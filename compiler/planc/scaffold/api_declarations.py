@@ -15,6 +15,8 @@ _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "
 _ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + n}}", KEY: "{id}"}
 _MIN_TIMEOUT = 2
 _MAX_REJECTED = 4
+_BOUND = "5s"
+"""The time in which an acknowledged write must become readable."""
 _FRESH = "unique_number()"
 
 
@@ -49,14 +51,19 @@ class ApiDeclarations:
         request = operation.request
         name = self._declare(request, self._key_of(operation))
         argument = _FRESH if request.is_unique else ""
-        self._checks.append(f"{self.call(name, argument)}{self._wanted(operation)}")
         if read := operation.read_back:
             body = "text(message)" if read.method == "GRPC" else "text"
             found = f" returns if {body} contains {literal(operation.marker)} then n else none"
             parameters = "id, n" if read.has(KEY) else "n"
             finder = self._named(f"find_{name}", f"({parameters}) {action(read)}{found}")
             self._lookups.append((name, self.call(finder, parameters.replace("id", "result"))))
+            # A write that goes through a queue works again only when it arrives.
+            create = f"{'let id = ' * read.has(KEY)}call {name}(n)"
+            find = f"let found = call {finder}({parameters}) until found == n within {_BOUND}"
+            flow = self._named(f"{name}_and_find", f"(number n) flow {{\n{create}\n{find}\n}}")
+            self._checks.append(self.call(flow, _FRESH))
         else:
+            self._checks.append(f"{self.call(name, argument)}{self._wanted(operation)}")
             self._mix.append(name)
         if operation.steps:
             calls = [f"let id = call {name}({'n' * request.is_unique})"]
@@ -101,10 +108,10 @@ class ApiDeclarations:
         """Return the conditions that hold if every operation works, writes first."""
         return self._checks
 
-    def durability(self, bound: str) -> Iterator[str]:
+    def durability(self) -> Iterator[str]:
         for name, lookup in self._lookups:
             writes = f"every acknowledged {self.client}.{name} of {self._writes}"
-            yield f"expect {writes} appears at least once in {lookup} within {bound}"
+            yield f"expect {writes} appears at least once in {lookup} within {_BOUND}"
 
     def lines(self) -> Iterator[str]:
         entry = self.entry

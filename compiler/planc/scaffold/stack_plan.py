@@ -16,7 +16,6 @@ _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MIN_OUTAGE, _MAX_OUTAGE = 4, 20
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 20
-_READ_BACK_BOUND = "5s"
 _KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
 """A service with such a name can be a target only after an alias."""
 _PARAMETERS = {"id", "n", "result"}
@@ -124,8 +123,9 @@ class StackPlan:
 
     def _fault_scenarios(self) -> Iterator[str]:
         target = self._variable
-        restart = self._under_load(3, {1: f"restart {target} for 1s"})
-        yield from self._loop("each service is restarted", self.restarted, [restart])
+        # A service may need its whole grace period to stop, so no block limits the restart.
+        restart = [self._under_load(1), f"stop {target}", self._under_load(1), f"start {target}"]
+        yield from self._loop("each service is restarted", self.restarted, restart)
         # The cut discards the messages that the isolation has held back.
         faults = {1: f"isolate {target} for 2s"} if self._busy else {}
         cut = self._under_load(4 if faults else 3, faults | {2: f"cut connections of {target}"})
@@ -173,7 +173,7 @@ class StackPlan:
         if not any(each.operations for each in entries) and (is_served or not entries):
             comment = "# Keeps the run inconclusive. Delete it once a request succeeds."
             return [comment, 'expect reached "a successful request"']
-        return [line for each in self.apis for line in each.durability(_READ_BACK_BOUND)]
+        return [line for each in self.apis for line in each.durability()]
 
     def _outage_seconds(self, clients: Sequence[str]) -> int:
         """Return a time in which restarted services get far enough to need their dependency."""

@@ -326,7 +326,9 @@ def _markers(write: Request) -> list[str]:
     values += re.findall(f"[a-z]+{NUMBER}", write.text or "")
     # The rest of a text, such as `@` or `/`, may be escaped in the response.
     ends = (re.search(f"[A-Za-z-]*[{NUMBER}{DIGITS}]", each) for each in values)
-    return list(dict.fromkeys(each[0] if each else NUMBER for each in ends))
+    markers = dict.fromkeys(each[0] if each else NUMBER for each in ends)
+    # A bare number is the likeliest to occur by accident.
+    return sorted(markers, key=lambda each: each == NUMBER)
 
 
 def _is_unique(value: object) -> bool:
