@@ -145,7 +145,7 @@ def test_an_openapi_file_belongs_to_the_service_that_is_built_from_its_folder(
     shutil.copytree(SUITE, ".", ignore=shutil.ignore_patterns("*.plan"), dirs_exist_ok=True)
     text = plan(capsys)
     assert "workload gateway_traffic on gateway" in text
-    assert 'place_order(number n) POST "/orders" json { item: "example{n}" }' in text
+    assert 'place_order(other n) POST "/orders" json { item: "example{n}" }' in text
     assert "wait until call gateway_client.get_order() on gateway has code < 500" in text
 
 

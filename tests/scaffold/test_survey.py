@@ -148,8 +148,8 @@ def test_a_list_with_pages_is_not_used_to_read_back(
 
 def test_a_list_that_has_rows_must_keep_some(serve: Serve) -> None:
     app = FastAPI()
-    app.get("/posts")(lambda: ["first"])
-    app.get("/drafts")(list)
+    app.get("/posts", operation_id="all_posts")(lambda: ["first"])
+    app.get("/drafts", operation_id="all_drafts")(list)
 
     _, plan, _ = surveyed(serve(app))
 
@@ -172,7 +172,7 @@ def test_an_echo_of_the_key_is_no_read_back(serve: Serve) -> None:
     ] = {"count": 1}
     entry, plan, summary = surveyed(serve(app))
 
-    assert 'PUT "/counts/key{n}" json { count: n }' in plan
+    assert 'PUT "/counts/key{n}" json { count: int(n) }' in plan
     assert "put_count(unique_number()) on api has code < 300" in plan
     assert not read_backs(entry)
     assert "whether these writes survive" in summary

@@ -12,7 +12,7 @@ from planc.scaffold.stack_facts import NEEDS_LOGIN, Entry, Operation
 from planc_vocabulary.compose.stack import plan_name
 
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "\\t"}
-_ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + n}}", KEY: "{id}"}
+_ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + int(n)}}", KEY: "{id}"}
 _MIN_TIMEOUT = 2
 _MAX_REJECTED = 4
 _BOUND = "5s"
@@ -60,7 +60,7 @@ class ApiDeclarations:
             # A write that goes through a queue works again only when it arrives.
             create = f"{'let id = ' * read.has(KEY)}call {name}(n)"
             find = f"let found = call {finder}({parameters}) until found == n within {_BOUND}"
-            flow = self._named(f"{name}_and_find", f"(number n) flow {{\n{create}\n{find}\n}}")
+            flow = self._named(f"{name}_and_find", f"(other n) flow {{\n{create}\n{find}\n}}")
             self._checks.append(self.call(flow, _FRESH))
         else:
             self._checks.append(f"{self.call(name, argument)}{self._wanted(operation)}")
@@ -70,7 +70,7 @@ class ApiDeclarations:
             for step in operation.steps:
                 calls.append(f"call {self._declare(step)}({'id, n' if step.is_unique else 'id'})")
             is_unique = any(each.is_unique for each in (request, *operation.steps))
-            text = "\n".join([f"({'number n' * is_unique}) flow {{", *calls, "}"])
+            text = "\n".join([f"({'other n' * is_unique}) flow {{", *calls, "}"])
             self._mix.append(flow := self._named(f"{name}_and_use", text))
             self._checks.append(self.call(flow, _FRESH * is_unique))
 
@@ -144,7 +144,8 @@ class ApiDeclarations:
 
 def signature(request: Request) -> str:
     """Return the declaration of an operation, after its name."""
-    parameters = ["id"] * request.has(KEY) + ["number n"] * request.is_unique
+    # With the role `value` or `number`, a workload would pass one operation's `n` on to the others.
+    parameters = ["id"] * request.has(KEY) + ["other n"] * request.is_unique
     return f"({', '.join(parameters)}) {action(request)}"
 
 
@@ -171,7 +172,7 @@ def literal(value: Any) -> str:
         case bool():
             return str(value).lower()
         case str() if value == INTEGER:
-            return "n"
+            return "int(n)"
         case str():
             return '"' + "".join(map(_escaped, value)) + '"'
         case Mapping():
