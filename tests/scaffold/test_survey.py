@@ -149,7 +149,10 @@ def test_a_list_with_pages_is_not_used_to_read_back(
 def test_a_list_that_has_rows_must_keep_some(serve: Serve) -> None:
     app = FastAPI()
     app.get("/posts", operation_id="all_posts")(lambda: ["first"])
-    app.get("/drafts", operation_id="all_drafts")(list)
+
+    @app.get("/drafts")
+    def all_drafts() -> Any:
+        return []
 
     _, plan, _ = surveyed(serve(app))
 

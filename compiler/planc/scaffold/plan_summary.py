@@ -85,7 +85,7 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
         yield "any successful request, so a run is inconclusive until one succeeds"
     elif all(each.is_read for api in plan.apis for each in api.entry.requests):
         yield "writes: none is known to succeed, so a loss of data may go unnoticed"
-        yield '  add one to a client and its `mix`: add_item(other n) POST "/items" json { title: n }'
+        yield '  add one to a client and a `mix`: add_item(other n) POST "/items" json { name: n }'
     servers = {server for _, server in facts.links}
     if facts.is_observed and (idle := sorted(servers - facts.reached)):
         yield f"requests that need {_some(idle)}: none was seen to reach that far"

@@ -20,8 +20,8 @@ FIRST_NUMBER = 1_000_001
 """A number as long as any that a run of the plan sends."""
 FORM = "application/x-www-form-urlencoded"
 DISRUPTIVE = re.compile(
-    r"(?i)shutdown|quit|exit|crash|kill|restart|reboot|reset|chaos|fault\b|log_?out|sign_?out"
-    r"|(?<![a-z])(flush|clear|drop|purge|truncate|panic|heapdump|pprof)"
+    r"(?i)shutdown|crash|restart|reboot|chaos|log_?out|sign_?out|heapdump|pprof"
+    r"|(?<![a-z])(quit|exit|kill|reset|faults?\b|flush|clear|drop|purge|truncate|panic)"
 )
 """Paths that a load must not request."""
 
