@@ -73,6 +73,7 @@ from planc_runtime.plan.builtin_functions import (
     unique_number,
     upper,
     url,
+    without,
 )
 from planc_runtime.plan.call_conditions import answers, fails, succeeds, times_out
 from planc_runtime.plan.compose_reference import compose
@@ -157,6 +158,7 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Expr, let, var
 from planc_runtime.plan.fault_builders import (
+    at_step,
     bridge,
     corrupt,
     corrupt_messages,
@@ -297,6 +299,7 @@ __all__ = [
     "any_",
     "any_of",
     "appears",
+    "at_step",
     "availability",
     "availability_over_time",
     "base64",
@@ -524,6 +527,7 @@ __all__ = [
     "version",
     "weight",
     "when",
+    "without",
     "workload",
     "zone",
 ]

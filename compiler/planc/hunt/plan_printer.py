@@ -11,12 +11,17 @@ from planc.hunt.base_scenario import Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
-from planc.hunt.trial import Trial
+from planc.hunt.trial import PlanFile, Trial
+from planc.source.load import from_text
 from planc.syntax import nodes as n
+from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
+from planc_vocabulary.rolled_back import FLUSH
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
+_ITERATIONS = 1000
+"""A run that explores failure points decides itself when its loop ends."""
 _UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
@@ -41,6 +46,14 @@ def fault_keywords(trial: Trial) -> list[str]:
     """Return the first word of each scheduled fault, without duplicates."""
     printer = SyntaxPrinter(trial.base.sources)
     return list(dict.fromkeys(printer.text(e.statements[0]).split()[0] for e in trial.schedule))
+
+
+def repeated_loads(plan: PlanFile) -> list[n.RepeatTimes]:
+    """Return the loops around loads that `print_plan` has written, with their lines."""
+    scenario = parse(from_text(plan.text, plan.path))[0].declarations[-1]
+    assert isinstance(scenario, n.Scenario)
+    loops = (each for each in scenario.body if isinstance(each, n.RepeatTimes))
+    return [each for each in loops if any(isinstance(e, n.Run | n.Over) for e in each.body)]
 
 
 class _PlanPrinter:
@@ -75,13 +88,35 @@ class _PlanPrinter:
         body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]
-        body += [line for step in steps for line in self._step(step)]
+        body += map(text, trial.script.at_start) if trial.script and trial.schedule else ()
+        flushed = base.fault_models if trial.is_flushed else ()
+        body += [f'exec "{FLUSH}" on {each.cluster}' for each in flushed]
+        loop_start = base.steps[base.target_index - 1] if trial.exploration else None
+        for step in steps:
+            if step is base.target_load:
+                body += self._earlier_rounds(steps[[e is step for e in steps].index(True) + 1 :])
+            body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
+            body += self._step(step)
+        body += ["}"] if loop_start else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
+
+    def _earlier_rounds(self, checks: Sequence[Step]) -> Iterator[str]:
+        for each in self._trial.earlier:
+            # The block keeps the variables of each round apart.
+            yield "repeat 1 times {"
+            yield from self._load(each.base.target_load, each.load_duration, each.schedule)
+            yield from (*(line for step in checks for line in self._step(step)), "}", "")
 
     def _step(self, step: Step) -> Iterator[str]:
         if not isinstance(step, Load):
             yield self._syntax.text(step)
+        elif step is self._trial.base.target_load and self._trial.script and self._trial.schedule:
+            script, text = self._trial.script, self._syntax.text
+            [line] = self._load(step, None, ())
+            during = [*map(text, script.during_load)]
+            yield from (f"{line} {{", *during, "}") if during else (line,)
+            yield from (*map(text, script.after_load), "")
         elif step is self._trial.base.target_load:
             yield from self._load(step, self._trial.load_duration, self._trial.schedule)
             yield ""

@@ -27,7 +27,7 @@ class Options:
     debug: bool = False
     """True to start a debugger when an expectation fails."""
     verdict_only: bool = False
-    """True to write only the summary and events, without power, history or messages."""
+    """True to write no power and no messages, and no history if the scenario passes."""
     simulator: int | None = None
     """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
     control: str | None = None
@@ -39,7 +39,12 @@ class Options:
     run_id: str = ""
     """The identity of the session, whose scenarios share their builds and pulls."""
     stop_at: int | None = None
-    """A line of the plan. The scenario ends as soon as the check on that line has failed."""
+    """A line of the plan. The scenario ends as soon as the check on that line has failed.
+    See also `ANY_CHECK`."""
+    points: Path | None = None
+    """The file of an `Exploration` of failure points, which the run continues."""
+    quick_until: int | None = None
+    """A line of the plan. The invariants across services before it end as soon as they hold."""
 
     @property
     def plants(self) -> list[str]:

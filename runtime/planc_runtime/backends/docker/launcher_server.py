@@ -116,6 +116,8 @@ class ContainerInjectors:
         if passed and expected["command"]:
             self._watch_command(passed[0], expected["files"])
         elif passed:
+            if "steps" in expected["files"]:
+                expected["files"]["steps"]["root"] = f"/proc/{process.pid}/root"
             injector.watch(passed[0], expected["files"])
         if expected["states"]:
             libc.trace_exec(process.pid)

@@ -13,10 +13,13 @@ from collections.abc import Callable
 from fcntl import F_GETFL, fcntl
 from typing import Any
 
-from planc_runtime.backends.sim import blocking_retry_loops
+from planc_runtime.backends.sim import blocking_retry_loops, file_calls
 from planc_runtime.backends.sim.file_durability_model import File
+from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
+from planc_runtime.backends.sim.serialized_buffers import serialized
+from planc_vocabulary.io_steps import Verb
 
 WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -78,6 +81,7 @@ class Descriptor:
     def size(self) -> int:
         return int(real.fstat(self.number).st_size)
 
+    @file_step(lambda self: file_calls.on_file(Verb.SYNCS, self.number))
     def sync(self) -> None:
         """Implement fsync, fdatasync and msync."""
         if not begin_sync(self.process, self._drop_dirty_pages):
@@ -163,6 +167,7 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
     return known
 
 
+@file_step(file_calls.opening)
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
     """Implement open(2), and record the file that it creates or truncates."""
     if not flags & WRITING_FLAGS:
@@ -221,6 +226,7 @@ class NodeFile(io.FileIO):
             return open_path(process, path, flags)
 
         super().__init__(file, mode, closefd, opener or open_itself)
+        self.process = process
         number = self.fileno()
         before = descriptors.get(number) if opener or isinstance(file, int) else None
         self._descriptor = before or Descriptor(process, number)
@@ -229,6 +235,7 @@ class NodeFile(io.FileIO):
             descriptors[number] = self._descriptor
         process.adopt(self)
 
+    @file_step(lambda self, data: file_calls.on_file(Verb.WRITES, self.fileno(), data))
     def write(self, data: Any) -> int:
         descriptor = self._descriptor
         if descriptor.process.dead:
@@ -240,6 +247,7 @@ class NodeFile(io.FileIO):
         descriptor.wrote(count, data)
         return count
 
+    @file_step(lambda self, size=None: file_calls.on_file(Verb.TRUNCATES, self.fileno()))
     def truncate(self, size: int | None = None) -> int:
         if self._descriptor.process.dead:
             return 0
@@ -272,11 +280,11 @@ def wrap_raw_file(
             raise ValueError("can't have unbuffered text I/O")
         return raw
     size = buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE
-    buffer: Any
-    if "+" in mode:
-        buffer = io.BufferedRandom(raw, size)
-    else:
-        buffer = (io.BufferedWriter if WRITING_MODES & set(mode) else io.BufferedReader)(raw, size)
+    kind: Any = io.BufferedReader
+    if WRITING_MODES & set(mode):
+        kind = io.BufferedRandom if "+" in mode else io.BufferedWriter
+        kind = kind if raw.process.steps is None else serialized(kind)
+    buffer = kind(raw, size)
     if binary:
         return buffer
     encoding, errors, newline = text
