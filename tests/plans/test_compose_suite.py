@@ -60,5 +60,16 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     planc(stack, "init")
     output, verdicts = planc(stack, "run", "-k", "restarted")
     assert verdicts == ["failed"], output
-    assert "the last fault was `restart db for 1s`" in output
+    assert "the last fault was `start db`" in output
     assert "gateway was not ready: exec" in output
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_the_generated_plan_finds_data_outside_a_volume(stack: Path) -> None:
+    (stack / "compose.override.yaml").write_text("services: {db: {volumes: !reset []}}\n")
+    output, _ = planc(stack, "init")
+    assert "api -> cache, api -> db, gateway -> api, worker -> cache, worker -> db" in output
+    assert "each acknowledged POST /orders is read back: GET /orders/{id}" in output
+    output, verdicts = planc(stack, "run", "-k", "replaced")
+    assert verdicts == ["failed"], output
