@@ -22,16 +22,16 @@ def trigger(
     node, resolver = fault.trigger, faults.resolver
     if node is None:
         return None
-    occurrence = node.occurrence and resolver.amount(
-        node.occurrence, scope, "number", "`occurrence`", least=1
-    )
+    occurrence = None
+    if node.occurrence is not None:
+        occurrence = resolver.amount(node.occurrence, scope, "number", "`occurrence`", least=1)
     resolved = m.Trigger(
         span=node.span,
         moment=node.moment,
         verb=node.verb,
         label=resolver.text(node.label, scope, "the label of a step"),
-        subject=node.subject and faults.nodes(node.subject, scope),
-        peer=node.peer and faults.end(node.peer, scope),
+        subject=faults.nodes(node.subject, scope) if node.subject else None,
+        peer=faults.end(node.peer, scope) if node.peer else None,
         occurrence=occurrence,
     )
     if found := _problem(fault.kind, resolved, first):

@@ -218,9 +218,8 @@ class FaultInjection(Item):
     @property
     def capabilities(self) -> tuple[str, ...]:
         """All capabilities that a backend needs for this injection."""
-        return tuple(
-            filter(None, (self.capability, self.port and ON_PORT, self.trigger and AT_STEP))
-        )
+        at_step = None if self.trigger is None else AT_STEP
+        return tuple(filter(None, (self.capability, self.port and ON_PORT, at_step)))
 
     version: Version | None = None
     at_once: bool = False

@@ -302,7 +302,7 @@ class FaultInjector:
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
-        if self._before_fault is not None and fault.trigger is None:
+        if self._before_fault is not None:
             entry.progress = "it was waiting for a request to succeed"
             await self._before_fault()
         entry.progress = "it was waiting for its target"
