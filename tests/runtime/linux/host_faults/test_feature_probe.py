@@ -17,7 +17,7 @@ pytestmark = pytest.mark.system
 
 EVERYTHING = {
     "slow_disk", "fail_fsync", "skew", "jump", "drift", "exhaust_files", "limit_memory",
-    "throttle_cpu", "flip_bits", "fill_disk", "lose_unsynced",
+    "throttle_cpu", "flip_bits", "at_step", "fill_disk", "lose_unsynced",
 }  # fmt: skip
 
 

@@ -41,6 +41,7 @@ class _Held:
 
     number: int
     call: Call
+    attempt: Attempt
     is_decided: bool = False
     refuse: bool = False
     freeze: bool = False
@@ -115,13 +116,6 @@ class StepInterceptor:
 
     def _admit(self, call: Call) -> None:
         self._executed(call.thread)
-        held = self._held.get(call.thread)
-        if held is not None and held.call[2:] == call[2:]:
-            # A signal interrupted the call, and it was restarted.
-            held.call = call
-            if held.is_decided:
-                self._execute(held)
-            return
         name, caller = self._names.get(call.number, ""), Caller(call.thread, self._container)
         try:
             if name in syscall_sets.READS and self._takes_read(call, name, caller):
@@ -150,6 +144,12 @@ class StepInterceptor:
 
     def _step(self, call: Call, attempt: Attempt) -> None:
         earlier = self._held.get(call.thread)
+        if earlier is not None and earlier.attempt[:2] == attempt[:2]:
+            # A signal interrupted the call, and the kernel or the program has repeated it.
+            earlier.call = call
+            if earlier.is_decided:
+                self._execute(earlier)
+            return
         # A thread that gave up its held call after a signal must not get past it either.
         if self._freezes or (earlier is not None and not earlier.is_decided):
             self._deferred.append(call)
@@ -158,7 +158,7 @@ class StepInterceptor:
         number, now = 0, time.monotonic()
         if any(stop.matches("", attempt.verb, attempt.texts, "") for stop in self._stops):
             number = next(self._numbers)
-            self._held[call.thread] = _Held(number, call)
+            self._held[call.thread] = _Held(number, call, attempt)
         elif not (self._broker.dispatch(call) and self._reports):
             return
         step = encode_attempt(attempt, with_content=self._with_content)
