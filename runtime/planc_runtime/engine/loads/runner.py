@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.controls_for_properties import FlowCheck
+from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.burst_policy import burst_shape, seeks_conditions
@@ -98,7 +98,7 @@ class LoadRunner:
                 ):
                     measured = f"{verdict.measured}, {delay}"
                     verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
-                with self.controls.check(check.location, FlowCheck(workload, name)):
+                with self.controls.check(check.location, FlowCheck(workload, name, check)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 
     async def drive_workload(
@@ -205,7 +205,7 @@ class LoadRunner:
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        where = self.client_factory.endpoints(client, nodes)
+        where = self.client_factory.endpoints(client, nodes, listed=workload.nodes is not None)
         members = []
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"
