@@ -31,6 +31,8 @@ class PointCoverage:
     obstacle: str = HUNT_ENDED
     """Why the subject is not traced, or why trials remain."""
     omitted_checks: list[str] = field(default_factory=list)
+    has_checks: bool = True
+    """False if the trials can only show that the nodes run."""
     doubts: dict[str, None] = field(default_factory=dict)
     """The reasons why a whole run was inconclusive, such as responses that could not be decoded."""
 
@@ -93,6 +95,8 @@ class PointCoverage:
     def gaps(self) -> Iterator[str]:
         if (known := self.exploration) is None:
             return
+        if known.points and not self.has_checks:
+            yield "its effects (no check concerns them)"
         yield from known.blind_spots
         by_reason: dict[str, list[Point]] = {}
         for index, point in enumerate(known.points):

@@ -16,7 +16,7 @@ from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.points.subjects import Subject
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.statement_filter import is_history_check
-from planc.hunt.syntax_node_helpers import name, names_in, words_in
+from planc.hunt.syntax_node_helpers import CHECKS, name, names_in, words_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.source.load import from_text
@@ -138,7 +138,8 @@ class Scripts:
         waits = [each for each in checks if _is_readiness(each)]
         rest = [each for each in checks if not _is_readiness(each)]
         follow_up = [*self._follow_up()] if any(map(is_history_check, walk(tuple(rest)))) else []
-        before = (*base.steps[: base.target_index], self._warm_up, *pause)
+        setup = (*base.steps[: base.target_index], *self._other_operations(checks))
+        before = (*setup, self._warm_up, *pause)
         paths = dict.fromkeys(path for each in base.operations for path in each.libraries)
         own = [use.path for use in base.uses if not use.alias]
         needed = frozenset(names_in(tuple(self._workloads.values())))
@@ -198,6 +199,19 @@ class Scripts:
             if workload and (is_keyless or isinstance(part, n.OperationSelection)):
                 text = re.sub(rf"\s+of\s+{re.escape(workload.id)}\b", "", text)
         return step if text == original else self._parse(text)[0]
+
+    def _other_operations(self, checks: Sequence[n.Node]) -> Iterator[Load]:
+        """Yield the loads of the other operations that the checks are about."""
+        subject = self._subject
+        named = {e.operation.id for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)}
+        for each in subject.base.operations:
+            if each.name in named - {subject.operation.name, subject.warm_up.name}:
+                yield self._workload("some", each, _SOME)
+
+    @property
+    def has_checks(self) -> bool:
+        steps = (*self._checks(), *self._subject.base.invariants)
+        return any(isinstance(each, CHECKS) and not _is_readiness(each) for each in walk(steps))
 
     def _follow_up(self) -> Iterator[Step]:
         """Yield the loads from which a check of the history can tell what the fault has done."""

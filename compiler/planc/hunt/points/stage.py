@@ -101,6 +101,7 @@ class PointsStage:
 
     def _explore(self, job: Job, seconds: float) -> tuple[bool, Failure | None]:
         coverage, scripts = job.coverage, Scripts(job.subject, self._planted_bug, job.omitted)
+        coverage.has_checks = scripts.has_checks
         if job.subject.is_first_start and coverage.exploration and coverage.is_traced:
             return self._try_alone(job, scripts, coverage.exploration)
         loop = scripts.loop(coverage.exploration, seconds, _seed(job))
