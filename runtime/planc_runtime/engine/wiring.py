@@ -345,11 +345,11 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         from planc_runtime.engine.points.trial_loop import TrialLoop
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
-        interpreter_of = partial(TrialLoop, probe, evaluator)
+        interpreter_of = partial(TrialLoop, probe, cross_service_checks)
     elif config.options.quick_until is not None:
         from planc_runtime.engine.points.quick_checks import QuickChecks
 
-        interpreter_of = partial(QuickChecks, evaluator)
+        interpreter_of = partial(QuickChecks, cross_service_checks)
     interpreter = interpreter_of(
         config,
         context,

@@ -48,10 +48,11 @@ async def store(node):
             replace(node.data / "KEY", "k")
     assert version.read_text() == "1", "fatal: the version is unknown"
     orders = file.read_text().split() if file.exists() else []
-    assert not orders or (node.data / "KEY").exists(), "fatal: the key is missing"
+    has_key = (node.data / "KEY").exists() and (node.data / "KEY").read_text()
+    assert has_key or not orders, "fatal: the key is missing"
     if orders:
         (write if "compacts_in_place" in bugs else replace)(file, " ".join(orders))
-    elif not (node.data / "KEY").exists():
+    elif not has_key:
         replace(node.data / "KEY", "k")
 
     async def answer(command, order=None):

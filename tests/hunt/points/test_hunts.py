@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -84,7 +83,7 @@ def test_an_unsynced_file_of_the_start_is_named_and_hides_no_other_point(planc: 
     done = planc(*HUNT, "--points", "--plant", "unsynced_files")
 
     text = words(findings()[0])
-    assert re.search(r"it is enough to lose the creation of KEY\.", text), text
+    assert "it is enough to lose the writes to KEY." in text
     assert "place: 8 of 8 points, 25 trials, 1 failed" in done.out
 
 

@@ -13,10 +13,11 @@ from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.statements.interpreter import Interpreter
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.cross_service import Agrees, Appears
+from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.sourcemap import PlanLine
 
@@ -24,26 +25,33 @@ _FIRST_PAUSE, _LONGEST_PAUSE = 0.02, 0.5
 
 
 class QuickChecks(Interpreter):
-    def __init__(self, evaluator: ExpectationEvaluator, *parts: Any) -> None:
+    def __init__(self, cross_service_checks: CrossServiceChecks, *parts: Any) -> None:
         super().__init__(*parts)
-        self._evaluator = evaluator
+        self._cross_service_checks = cross_service_checks
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
         location = caller_location()
         line = self._config.line(location)
-        if isinstance(expectation, Appears | Agrees) and self._is_quick_at(line):
-            now, pause = self._context.now, _FIRST_PAUSE
-            deadline = now() + number(expectation.within, self._context.scope())
-            expectation = replace(expectation, within=0.0)
-            while now() < deadline:
-                verdict = await self._evaluator.evaluate_expectation(expectation, None)
-                if verdict.result is Result.PASSED:
-                    return
-                if self._is_hopeless(line, verdict):
-                    break
-                await asyncio.sleep(min(pause, max(0.0, deadline - now())))
-                pause = min(2 * pause, _LONGEST_PAUSE)
-        await self._steps.expect(location, expectation, window)
+        if not isinstance(expectation, Appears | Agrees) or not self._is_quick_at(line):
+            return await self._steps.expect(location, expectation, window)
+        now, pause, checks = self._context.now, _FIRST_PAUSE, self._cross_service_checks
+        since = now()
+        deadline = since + number(expectation.within, self._context.scope())
+        while True:
+            verdict = await checks.check(replace(expectation, within=0.0))
+            if verdict.result is Result.PASSED:
+                return None
+            if now() >= deadline or self._is_hopeless(line, verdict):
+                break
+            await asyncio.sleep(min(pause, deadline - now()))
+            pause = min(2 * pause, _LONGEST_PAUSE)
+        verdict = self._at_bound(verdict, since)
+        return self._recorder.record_expectation(
+            location, f"expect {describe(expectation)}", verdict
+        )
+
+    def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
+        return self._cross_service_checks.unless_overloaded(verdict, since)
 
     def _is_quick_at(self, line: PlanLine) -> bool:
         return line.number < (self._config.options.quick_until or 0)

@@ -220,5 +220,9 @@ class TrialLoop(QuickChecks):
     def _is_quick_at(self, line: PlanLine) -> bool:
         return self._is_quick
 
+    def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
+        """A suspected violation ends the cluster too. The hunt repeats its trial anyway."""
+        return replace(verdict, result=Result.FAILED) if verdict.data.get("suspected") else verdict
+
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         return verdict.result is Result.INCONCLUSIVE and line.text in self._state.undecided_checks

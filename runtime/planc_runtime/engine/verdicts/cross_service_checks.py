@@ -80,6 +80,12 @@ class CrossServiceChecks:
             verdict = await self._appears(wanted, since, within)
         else:
             verdict = await self._agrees(wanted, since, within)
+        return self.unless_overloaded(verdict, since)
+
+    def unless_overloaded(self, verdict: Verdict, since: float) -> Verdict:
+        """Make a failure inconclusive if a busy host may have caused it since a time."""
+        if verdict.result is not Result.FAILED:
+            return verdict
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         # Only these violations can be the result of a service that was short of CPU time.
         if kinds in ({"missing"}, {"differs"}) and (delay := self.overload.explain_delay(since)):
