@@ -292,7 +292,7 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        found = (*self.inconclusive.reasons(), *unreached)
+        found = (*self.inconclusive.reasons(), *self.second_logins.reasons(), *unreached)
         reasons = list({(each.kind, str(each)): each for each in found}.values())
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
