@@ -44,7 +44,7 @@ class Job:
 
 
 class PointsStage:
-    """A queue of subjects. Several workers may explore different ones at once."""
+    """A queue of subjects. Operations precede starts, and otherwise they take turns."""
 
     def __init__(
         self,
@@ -81,7 +81,8 @@ class PointsStage:
 
     def take(self, is_due: Callable[[Subject], bool]) -> Job | None:
         with self._lock:
-            job = next((each for each in self._waiting if is_due(each.subject)), None)
+            due = (each for each in self._waiting if is_due(each.subject))
+            job = min(due, key=lambda each: each.subject.is_start, default=None)
             if job is not None:
                 self._waiting.remove(job)
                 self._active.append(job)
@@ -89,7 +90,8 @@ class PointsStage:
 
     def explore(self, job: Job, seconds: float) -> Failure | None:
         """Give a subject one cluster. `seconds` remain for the whole stage."""
-        share = max(seconds / (len(self._waiting) + 1), min(seconds, _SHORTEST_RUN))
+        rivals = sum(each.subject.is_start == job.subject.is_start for each in self._waiting[:])
+        share = max(seconds / (rivals + 1), min(seconds, _SHORTEST_RUN))
         needs_cluster, failure = False, None
         try:
             needs_cluster, failure = self._explore(job, min(share, _LONGEST_RUN))

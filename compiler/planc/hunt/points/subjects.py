@@ -33,6 +33,10 @@ class Subject:
         return next(each for each in self.base.fault_models if node in each.nodes)
 
     @property
+    def is_start(self) -> bool:
+        return self.is_first_start or bool(self.recovering)
+
+    @property
     def is_replicated(self) -> bool:
         return any(each.has_leader and len(each.nodes) > 1 for each in self.base.fault_models)
 

@@ -8,7 +8,6 @@ the last checks need to wait.
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
 from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import number
@@ -38,7 +37,7 @@ class QuickChecks(Interpreter):
         since = now()
         deadline = since + number(expectation.within, self._context.scope())
         while True:
-            verdict = await checks.check(replace(expectation, within=0.0))
+            verdict = await checks.check_now(expectation)
             if verdict.result is Result.PASSED:
                 return None
             if now() >= deadline or self._is_hopeless(line, verdict):

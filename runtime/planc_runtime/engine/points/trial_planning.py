@@ -24,7 +24,7 @@ def plan_trials(
     callers = {each.node for each in points if each.verb is Verb.SENDS}
     trials = [
         each
-        for each in _trials(points, faults)
+        for each in _trials(points, faults, is_start)
         if each.kind in faults.get(each.target, ())
         and (not is_start or each.kind in ("crash", "lose_unsynced"))
     ]
@@ -36,13 +36,17 @@ def plan_trials(
     return sorted(trials, key=rank)
 
 
-def _trials(points: Sequence[Point], nodes: Collection[str]) -> Iterator[PointTrial]:
+def _trials(
+    points: Sequence[Point], nodes: Collection[str], is_start: bool
+) -> Iterator[PointTrial]:
     last = {each.node: index for index, each in enumerate(points) if not each.is_rare}
     with_files = {each.node for each in points if not each.verb.is_message}
-    repeats = Counter((e.node, e.verb, e.label, e.peer) for e in points)
-    for index, point in enumerate(points):
-        count = repeats[point.node, point.verb, point.label, point.peer]
-        if _FIRST_REPEATS < point.occurrence <= count - _LAST_REPEATS:
+    # A database may sync each of its files when it starts, so their names do not count there.
+    names = [(e.node, e.verb, e.peer, "" if is_start else e.label) for e in points]
+    totals, seen = Counter(names), Counter[object]()
+    for index, (point, name) in enumerate(zip(points, names, strict=True)):
+        seen[name] += 1
+        if _FIRST_REPEATS < seen[name] <= totals[name] - _LAST_REPEATS:
             continue
         # A crash after any other step equals a crash before the node's next one.
         is_last = index >= last.get(point.node, 0)

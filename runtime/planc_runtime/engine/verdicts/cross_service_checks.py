@@ -76,7 +76,11 @@ class CrossServiceChecks:
     overload: OverloadMonitor
     reader: SourceReader
 
-    async def check(self, wanted: Appears | Agrees) -> Verdict:
+    async def check_now(self, wanted: Appears | Agrees) -> Verdict:
+        """Check the present state, however long it takes to read."""
+        return await self.check(replace(wanted, within=0.0), is_timed=False)
+
+    async def check(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> Verdict:
         within = check_limit(limits.TIME_BOUND, number(wanted.within, self.context.scope()))
         since = self.context.now()
         selection = wanted.operations if isinstance(wanted, Appears) else wanted.each
@@ -86,7 +90,7 @@ class CrossServiceChecks:
         elif isinstance(wanted, Appears):
             verdict = await self._appears(wanted, since, within)
         else:
-            verdict = await self._agrees(wanted, since, within)
+            verdict = await self._agrees(wanted, since, within, is_timed)
         return self.unless_overloaded(verdict, since)
 
     def unless_overloaded(self, verdict: Verdict, since: float) -> Verdict:
@@ -228,7 +232,7 @@ class CrossServiceChecks:
 
     # --- agrees ---------------------------------------------------------------------------------
 
-    async def _agrees(self, wanted: Agrees, since: float, within: float) -> Verdict:
+    async def _agrees(self, wanted: Agrees, since: float, within: float, is_timed: bool) -> Verdict:
         calls: dict[Hashable, tuple[Step, Step, Operation | None]] = {}
         for names, operation in self._bindings(wanted):
             scope, used = self.context.scope(names=names), list[Any]()
@@ -264,6 +268,9 @@ class CrossServiceChecks:
                 left = min(each[2].comparison.due for each in pending) - self.context.now()
                 pause = min(next(pauses), left) if left > 0 else 0.0
                 await asyncio.sleep(max(pause, _retry_pause(within) / 4))
+        for each in subjects:
+            if not is_timed and each.comparison.state == "late":
+                each.comparison.state = "agreed"
         keyed = wanted.each is not None
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
