@@ -215,7 +215,7 @@ def test_a_trial_uses_an_extended_cluster_of_a_bundled_library(project):
     write_modules(Project.find().generate([]))
     [base] = load_base_scenarios(Project.find(), ["plans/small.plan"], backend="local")
 
-    text = print_plan(Trial(base, base.own_schedule, 3000, 1))
+    text = print_plan(Trial(base, base.own_schedule, 30_000, 1))
 
     assert 'use "planc/etcd"' in text
     plan = PlanFile("plans/hunt.plan", text)

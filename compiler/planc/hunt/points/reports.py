@@ -37,21 +37,21 @@ def _section(coverage: PointCoverage) -> Iterator[str]:
         yield f"<figure>{sequence_diagram(coverage)}</figure>"
     background = coverage.exploration.background if coverage.exploration else []
     for heading, items in (
-        ("Trials that did not pass", [*_troubles(coverage)]),
+        ("Trials that did not pass", [*_not_passed(coverage)]),
         ("Steps of the idle cluster, which were not tried", [*map(str, background)]),
     ):
         if items:
             yield f"<h3>{heading}</h3><ul>{''.join(f'<li>{html_text(e)}</li>' for e in items)}</ul>"
 
 
-def _troubles(coverage: PointCoverage) -> Iterator[str]:
+def _not_passed(coverage: PointCoverage) -> Iterator[str]:
     for trial in (each for each in coverage.trials if each.outcome is not TrialOutcome.PASSED):
         parts = (describe_trial(trial, coverage.points[trial.point]), trial.outcome, trial.reason)
         yield ": ".join(filter(None, parts))
 
 
 def _case(coverage: PointCoverage, is_required: bool) -> TestCase:
-    statement, details = coverage.statement(), "\n".join(_troubles(coverage))
+    statement, details = coverage.statement(), "\n".join(_not_passed(coverage))
     case = TestCase(coverage.name, classname="failure points", stdout=statement)
     if coverage.count(TrialOutcome.FAILED):
         case.add_failure_info(statement, details, "failed")

@@ -88,7 +88,7 @@ class CrossServiceChecks:
             reason = "the operations of a workload with `processes` are known only after its run"
             verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
         elif isinstance(wanted, Appears):
-            verdict = await self._appears(wanted, since, within)
+            verdict = await self._appears(wanted, since, within, is_timed)
         else:
             verdict = await self._agrees(wanted, since, within, is_timed)
         return self.unless_overloaded(verdict, since)
@@ -116,7 +116,9 @@ class CrossServiceChecks:
 
     # --- appears --------------------------------------------------------------------------------
 
-    async def _appears(self, wanted: Appears, since: float, within: float) -> Verdict:
+    async def _appears(
+        self, wanted: Appears, since: float, within: float, is_timed: bool
+    ) -> Verdict:
         rule = Rule(
             since,
             within,
@@ -138,6 +140,8 @@ class CrossServiceChecks:
             await run_concurrently([poll(), repeating])
         else:
             await poll()
+        if not is_timed:
+            rule = replace(rule, within=self.context.now() - since)
         # Operations that were in flight may have completed during the polls.
         requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
         restarts = self._restarts(requests[0].operation.invoked if requests else since)
