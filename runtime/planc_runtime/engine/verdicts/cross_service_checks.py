@@ -77,7 +77,11 @@ class CrossServiceChecks:
     overload: OverloadMonitor
     reader: SourceReader
 
-    async def check(self, wanted: Appears | Agrees) -> Verdict:
+    async def check_now(self, wanted: Appears | Agrees) -> Verdict:
+        """Check the present state, however long it takes to read."""
+        return await self.check(replace(wanted, within=0.0), is_timed=False)
+
+    async def check(self, wanted: Appears | Agrees, *, is_timed: bool = True) -> Verdict:
         within = check_limit(limits.TIME_BOUND, number(wanted.within, self.context.scope()))
         since = self.context.now()
         selection = wanted.operations if isinstance(wanted, Appears) else wanted.each
@@ -85,9 +89,15 @@ class CrossServiceChecks:
             reason = "the operations of a workload with `processes` are known only after its run"
             verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
         elif isinstance(wanted, Appears):
-            verdict = await self._appears(wanted, since, within)
+            verdict = await self._appears(wanted, since, within, is_timed)
         else:
-            verdict = await self._agrees(wanted, since, within)
+            verdict = await self._agrees(wanted, since, within, is_timed)
+        return self.unless_overloaded(verdict, since)
+
+    def unless_overloaded(self, verdict: Verdict, since: float) -> Verdict:
+        """Make a failure inconclusive if a busy host may have caused it since a time."""
+        if verdict.result is not Result.FAILED:
+            return verdict
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         # Only these violations can be the result of a service that was short of CPU time.
         if kinds in ({"missing"}, {"differs"}) and (delay := self.overload.explain_delay(since)):
@@ -107,7 +117,9 @@ class CrossServiceChecks:
 
     # --- appears --------------------------------------------------------------------------------
 
-    async def _appears(self, wanted: Appears, since: float, within: float) -> Verdict:
+    async def _appears(
+        self, wanted: Appears, since: float, within: float, is_timed: bool
+    ) -> Verdict:
         rule = Rule(
             since,
             within,
@@ -129,6 +141,8 @@ class CrossServiceChecks:
             await run_concurrently([poll(), repeating])
         else:
             await poll()
+        if not is_timed:
+            rule = replace(rule, within=self.context.now() - since)
         # Operations that were in flight may have completed during the polls.
         requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
         restarts = self._restarts(requests[0].operation.invoked if requests else since)
@@ -257,7 +271,7 @@ class CrossServiceChecks:
 
     # --- agrees ---------------------------------------------------------------------------------
 
-    async def _agrees(self, wanted: Agrees, since: float, within: float) -> Verdict:
+    async def _agrees(self, wanted: Agrees, since: float, within: float, is_timed: bool) -> Verdict:
         calls: dict[Hashable, tuple[Step, Step, Operation | None]] = {}
         for names, operation in self._bindings(wanted):
             scope, used = self.context.scope(names=names), list[Any]()
@@ -293,6 +307,9 @@ class CrossServiceChecks:
                 left = min(each[2].comparison.due for each in pending) - self.context.now()
                 pause = min(next(pauses), left) if left > 0 else 0.0
                 await asyncio.sleep(max(pause, _retry_pause(within) / 4))
+        for each in subjects:
+            if not is_timed and each.comparison.state == "late":
+                each.comparison.state = "agreed"
         keyed = wanted.each is not None
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
