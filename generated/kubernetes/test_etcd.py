@@ -69,6 +69,7 @@ local_reads = planc.workload(
     covers=["con-failover", "con-linear"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
+    fault_targets={"crash": ["store"]},
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 

@@ -19,6 +19,7 @@ from planc.cli.arguments import Parser
 from planc.cli.console import print_line
 from planc.errors import UsageError
 from planc.runner.kubernetes.target import BACKEND, Target
+from planc.runner.selection import Selection
 
 if TYPE_CHECKING:
     from planc.project.project import Compiled, Project
@@ -165,24 +166,29 @@ def _read_overrides(path: Path) -> dict[str, Any]:
 
 
 def usage_of(
-    options: argparse.Namespace, target: Target, project: Project, compiled: Compiled
+    options: argparse.Namespace, target: Target, project: Project, selection: Selection
 ) -> PlanUsage:
     from planc.runner.kubernetes.plan_usage import plan_usage
 
     k, tags = getattr(options, "k", None), getattr(options, "m", None)
-    return plan_usage(project, compiled, adopt=target.adopt, k=k, tags=tags)
+    return plan_usage(project, selection, adopt=target.adopt, k=k, tags=tags)
 
 
 def runner_pod_for(
-    options: argparse.Namespace, target: Target | None, project: Project, compiled: Compiled
+    options: argparse.Namespace,
+    target: Target | None,
+    project: Project,
+    compiled: Compiled,
+    only: tuple[str, ...] = (),
 ) -> AbstractContextManager[None]:
     """Return the context in which the backend's sessions run, which is empty without a target."""
     if target is None:
         return nullcontext()
     from planc.runner.kubernetes.runner_pod import runner_pod
 
-    usage = usage_of(options, target, project, compiled)
+    selection = Selection(compiled, only)
+    usage = usage_of(options, target, project, selection)
     if not usage.scenarios:
         # pytest decides what `-k` selects, and also matches the names of folders.
-        usage = usage_of(argparse.Namespace(), target, project, compiled)
+        usage = usage_of(argparse.Namespace(), target, project, selection)
     return runner_pod(project, target, usage, print_line)

@@ -13,7 +13,7 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.prerequisite_collector import evident_needs, needs, user_code
+from planc.emit.prerequisite_collector import evident_needs, needs, pod_fault_targets, user_code
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
@@ -221,6 +221,9 @@ class _PlanModule(_Module):
         # Two edits that each add a kind of fault would conflict in this list.
         if (labels := needs(self.plan, node)) != evident:
             arguments.append(keyword("needs", strings(labels)))
+        if targets := pod_fault_targets(self.plan, node):
+            kinds = (entry(kind, strings(names)) for kind, names in targets.items())
+            arguments.append(keyword("fault_targets", Dict(tuple(kinds))))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
         return spread(planc("scenario", *arguments))

@@ -24,6 +24,13 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
     return tuple(sorted(found))
 
 
+def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str, ...]]:
+    """Return the targets of a scenario's faults if it has pods, which need agents for them."""
+    clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)
+    has_pods = any(isinstance(each, m.Cluster) and each.pods for each in clusters)
+    return m.fault_targets(plan, scenario) if has_pods else {}
+
+
 def evident_needs(function: str) -> tuple[str, ...]:
     """Return the needs that the runtime reads from the calls of `planc` in a test function."""
     return needs_among(

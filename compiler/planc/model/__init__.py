@@ -100,6 +100,7 @@ from planc.model.expressions import (
     TypedExpression,
     Window,
 )
+from planc.model.fault_targets import fault_targets
 from planc.model.plan import Cases, Library, Loop, Plan, Scenario, Suppression
 from planc.model.statements import (
     Abort,
@@ -285,6 +286,7 @@ __all__ = [
     "When",
     "Window",
     "Workload",
+    "fault_targets",
     "references",
     "upgraded_services",
     "walk",

@@ -12,10 +12,11 @@ from dataclasses import replace
 from importlib.metadata import entry_points
 from typing import cast
 
+from planc_runtime.clients.balanced_routing import balanced_connection
 from planc_runtime.clients.flow_connection import FlowConnection
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.routing import RoutedConnection
-from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
@@ -38,8 +39,9 @@ def connect(
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
     transport = transport_of(spec)
-    routed = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
-    connection: Connection = routed
+    balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
+    route = balanced_connection if balanced else RoutedConnection
+    connection: Connection = route(spec, endpoints, transport, clock=clock, rng=rng, start=start)
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):

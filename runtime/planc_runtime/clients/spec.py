@@ -66,6 +66,11 @@ class MovingEndpoint(Endpoint):
 
 
 @dataclass(frozen=True, slots=True)
+class BalancedEndpoint(Endpoint):
+    """An address in front of a cluster. Its `node` is empty, because planc does not choose one."""
+
+
+@dataclass(frozen=True, slots=True)
 class HttpRequest:
     method: str
     path: str

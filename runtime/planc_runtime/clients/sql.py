@@ -171,7 +171,8 @@ class SqlTransport:
             if error.message.startswith(ISOLATION):
                 setting = "`isolation` of the client, or `at` of `play`"
             raise CannotRun(
-                f"client {self._spec.name!r} cannot connect to {endpoint.node}: {error.message}",
+                f"client {self._spec.name!r} cannot connect to "
+                f"{endpoint.node or endpoint.address}: {error.message}",
                 help=f"fix {setting}",
             )
         refusal = NotSent(error.message)

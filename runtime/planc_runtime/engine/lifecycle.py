@@ -159,7 +159,9 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="check")
         await self.interpreter.check_invariants()
         await self.crash_loops.check()
-        await check_hand_back(self.topology.world, self.config.declaration, self.recorder.summary)
+        await check_hand_back(
+            self.topology.world, self.config.declaration, self.recorder.summary, self.faults
+        )
         self.outcome.conclude()
         with writing(self.config.folder):
             await self.controls.finish()

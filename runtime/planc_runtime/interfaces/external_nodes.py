@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from pathlib import Path
 from typing import Protocol, runtime_checkable
 
 from planc_runtime.interfaces.node import Node
@@ -33,6 +34,17 @@ class ExternalNode(Node, Protocol):
 
 
 @runtime_checkable
+class HasSidecars(Protocol):
+    """An external node whose program shares a pod with others, which can keep it from serving."""
+
+    @property
+    def sidecar_restarts(self) -> int: ...
+
+    async def obstacle(self) -> str:
+        """Return why users cannot reach the program although it passes its probe, or nothing."""
+
+
+@runtime_checkable
 class AttachesClusters(Protocol):
     """A world that deploys or adopts whole clusters. Its nodes may be created concurrently."""
 
@@ -42,6 +54,14 @@ class AttachesClusters(Protocol):
         It is called for every cluster with pods or addresses. None means that the world does not
         use this kind of target, and that the engine creates the nodes as usual.
         """
+
+
+@runtime_checkable
+class PreparesReadyNodes(Protocol):
+    """A world with set-up work that needs the programs of its nodes to be serving."""
+
+    async def prepare_ready_nodes(self, nodes: Sequence[str]) -> None:
+        """Complete the set-up of nodes that have become ready. Raises CannotRun."""
 
 
 @runtime_checkable
@@ -61,6 +81,36 @@ class SharesClientAddress(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
+class OtherLog:
+    """A log in the scenario's folder logs/ that belongs to no node."""
+
+    name: str
+    path: Path
+    sizes: Sequence[tuple[int, float]]
+    """Its size at each time on the world's clock."""
+
+
+@runtime_checkable
+class HasOtherLogs(Protocol):
+    @property
+    def other_logs(self) -> Sequence[OtherLog]: ...
+
+
+@dataclass(frozen=True, slots=True)
+class SidecarExits:
+    """The exits of one program that runs beside a node."""
+
+    sidecar: str
+    times: Sequence[float]
+    """The times of the exits that followed the start-up of its node."""
+    description: str
+    """A phrase such as "exited 3 times, last with exit code 1"."""
+    goes_on: bool
+    """True if it did not stay up after all faults were healed."""
+    last_lines: Sequence[str]
+
+
+@dataclass(frozen=True, slots=True)
 class HandBack:
     """The state in which a scenario leaves the clusters that keep running after it."""
 
@@ -68,6 +118,7 @@ class HandBack:
     """One sentence for each part that has not recovered. They fail the scenario."""
     disturbances: Sequence[str] = ()
     """One sentence for each change that someone else made. They make a pass inconclusive."""
+    sidecars: Sequence[SidecarExits] = ()
 
 
 @runtime_checkable

@@ -26,6 +26,14 @@ class NodeState(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class Balancer:
+    """An address in front of a cluster, which passes each connection to a node of its choice."""
+
+    address: str
+    port: int
+
+
+@dataclass(frozen=True, slots=True)
 class Placement:
     """The addresses and directory of a node, which are known before any node of its cluster
     starts.
@@ -45,6 +53,8 @@ class Placement:
     address_link: Path | None = None
     """If the address can change: a local symbolic link whose target is the current address. Unlike
     memory, it is shared with the processes that generate load."""
+    balancers: Mapping[int, tuple[Balancer, ...]] = field(default_factory=dict)
+    """The addresses through which users reach each port number of the node's cluster, if any."""
 
 
 @dataclass(frozen=True, slots=True)

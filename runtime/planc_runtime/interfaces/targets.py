@@ -67,6 +67,8 @@ class ClusterTarget:
     """One `HOST` or `HOST:PORT` for each node. Only the backend `external` uses them."""
     root: Path = Path()
     """The project root."""
+    fault_targets: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """The clusters and nodes (`CLUSTER.NODE`) to which a kind of fault is confined, if it is."""
 
 
 @dataclass(frozen=True, slots=True)

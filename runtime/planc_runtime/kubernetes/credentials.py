@@ -6,12 +6,13 @@ import logging
 import os
 import ssl
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.kubernetes.credential_plugin import CredentialPlugin, cluster_information
 
 SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
@@ -30,6 +31,8 @@ class Credentials:
     proxy: str | None = field(default=None, repr=False)
     impersonation: Sequence[tuple[str, str]] = ()
     """The headers with which the context acts as another, usually less privileged, user."""
+    reject: Callable[[str | None], bool] = field(default=lambda _: False, repr=False)
+    """Receives a header that the server has rejected, and returns whether a new one may help."""
 
 
 def service_account_credentials() -> Credentials:
@@ -49,10 +52,10 @@ def service_account_credentials() -> Credentials:
 async def context_credentials(context: str) -> Credentials:
     """Return the credentials of a named context. The current context is never used."""
     from kubernetes_asyncio.client import Configuration
-    from kubernetes_asyncio.config.kube_config import KubeConfigLoader, KubeConfigMerger
+    from kubernetes_asyncio.config.kube_config import ConfigNode, KubeConfigLoader, KubeConfigMerger
 
-    # The library's messages quote whole kubeconfig entries and the output of credential
-    # plug-ins, so neither its log nor the text of its exceptions is shown.
+    # The library's messages quote whole kubeconfig entries, so neither its log nor the text of
+    # its exceptions is shown.
     logging.getLogger("kubernetes_asyncio").setLevel(logging.CRITICAL)
     paths = os.environ.get("KUBECONFIG") or "~/.kube/config"
     try:
@@ -80,9 +83,17 @@ async def context_credentials(context: str) -> Credentials:
         loader = KubeConfigLoader(
             files.config, context, config_base_path=None, config_persister=files.save_changes
         )
+        user, plugin = loader._user or ConfigNode("user", {}), None
+        # The library must not see the plug-in, and must not save the kubeconfig without it.
+        own = {name: value for name, value in user.value.items() if name != "exec"}
+        loader._user = ConfigNode(user.name, own, user.path)
         await loader.load_and_set(loaded)
-        impersonation = tuple(_impersonation(getattr(loader._user, "value", {})))
+        impersonation = tuple(_impersonation(own))
         tls = ssl.create_default_context(cafile=loaded.ssl_ca_cert)
+        # As in kubectl, a credential that the kubeconfig itself has takes precedence.
+        if user.value.get("exec") and not (loaded.api_key or loaded.cert_file):
+            cluster = cluster_information(getattr(loader._cluster, "value", {}), loaded.ssl_ca_cert)
+            plugin = CredentialPlugin(user.value["exec"], str(user.path), cluster, tls)
         if loaded.cert_file:
             tls.load_cert_chain(loaded.cert_file, loaded.key_file)
     except Exception as error:
@@ -93,7 +104,7 @@ async def context_credentials(context: str) -> Credentials:
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
 
     async def authorization() -> str | None:
-        if hasattr(loader, "exec_plugin_expiry") or loader.provider:
+        if loader.provider:
             try:
                 await loader.load_and_set(loaded)
             except Exception as error:
@@ -101,9 +112,13 @@ async def context_credentials(context: str) -> Credentials:
         token = loaded.api_key.get("BearerToken")
         return str(token).strip() if token else None
 
-    return Credentials(
+    found = Credentials(
         str(loaded.host), tls, authorization, loaded.tls_server_name, loaded.proxy, impersonation
     )
+    if plugin is None:
+        return found
+    await plugin.authorization()
+    return replace(found, authorization=plugin.authorization, reject=plugin.reject)
 
 
 def _impersonation(user: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -10,7 +10,7 @@ from planc_runtime.kubernetes.resources import Object, Resource
 
 _POD_SECURITY = re.compile(r'violates PodSecurity "(?P<level>[^"]+)": (?P<detail>.*)', re.DOTALL)
 _RBAC = re.compile(r'User "(?P<user>.*?)" cannot (?P<verb>\w+) resource')
-_ROLE_OPTIONS = {"deploy": " --deploy", "drain": " --allow-drain"}
+_ROLE_OPTIONS = {"deploy": " --deploy", "other_kinds": " --deploy", "drain": " --allow-drain"}
 
 
 class ApiError(CannotRun):

@@ -9,7 +9,9 @@ from typing import Literal
 from planc_runtime.kubernetes import resources as r
 from planc_runtime.kubernetes.resources import Object, Resource
 
-Feature = Literal["launch", "observe", "faults", "deploy", "drain", "namespace"]
+Feature = Literal[
+    "launch", "observe", "faults", "deploy", "drain", "namespace", "metrics", "other_kinds"
+]
 """A group of permissions. `launch` is for the user alone; the runner pod gets the others."""
 BASIC_FEATURES = frozenset({"launch", "observe", "faults"})
 """The features that every run needs."""
@@ -32,6 +34,8 @@ def _row(
     return Permission(feature, resource, tuple(verbs.split()), purpose, cluster_wide)
 
 
+OPTIONAL_FEATURES: dict[str, str] = {"faults": "metrics", "deploy": "other_kinds"}
+"""The feature that accompanies another one as far as the user has its permissions."""
 _MANAGE = "get list watch create patch delete"
 _DEPLOYED = (
     r.STATEFUL_SETS,
@@ -47,6 +51,7 @@ _DEPLOYED = (
     r.ROLES,
     r.ROLE_BINDINGS,
 )
+_OTHER_KINDS = (r.INGRESSES, r.AUTOSCALERS, r.NETWORK_POLICIES, r.CRON_JOBS, r.DAEMON_SETS)
 
 PERMISSIONS: tuple[Permission, ...] = (
     _row("launch", r.PODS, "create", "start the runner pod"),
@@ -65,7 +70,7 @@ PERMISSIONS: tuple[Permission, ...] = (
     _row("observe", r.DEPLOYMENTS, "get list watch", "find the pods of a cluster"),
     _row("observe", r.REPLICA_SETS, "get list", "find the pods of a Deployment"),
     _row("observe", r.SERVICES, "get list", "find the addresses of Services"),
-    _row("observe", r.EVENTS, "list", "explain why a pod does not start"),
+    _row("observe", r.EVENTS, "list", "show the events in the report"),
     _row("observe", r.SECRETS, "list watch", "remove Secret values from logs and reports"),
     _row("faults", r.PODS / "ephemeralcontainers", "patch", "start the fault agents"),
     _row("faults", r.PODS, "delete", "delete pods"),
@@ -73,6 +78,8 @@ PERMISSIONS: tuple[Permission, ...] = (
     _row("faults", r.STATEFUL_SETS, "patch", "start and undo rollouts"),
     _row("faults", r.DEPLOYMENTS, "patch", "start and undo rollouts"),
     *(_row("deploy", each, _MANAGE, "deploy and remove a release") for each in _DEPLOYED),
+    *(_row("other_kinds", each, _MANAGE, "deploy a release that has one") for each in _OTHER_KINDS),
+    _row("metrics", r.POD_METRICS, "get", "measure the memory of a pod whose image has no `cat`"),
     _row("drain", r.NODES, "get list patch", "cordon and uncordon nodes", cluster_wide=True),
     _row("namespace", r.NAMESPACES, "create", "create the run's namespace", cluster_wide=True),
     _row("namespace", r.NAMESPACES, "delete", "remove the run's namespace"),
@@ -81,6 +88,17 @@ PERMISSIONS: tuple[Permission, ...] = (
 
 def permissions_of(features: Collection[str]) -> list[Permission]:
     return [each for each in PERMISSIONS if each.feature in features]
+
+
+def optional_permissions(features: Collection[str]) -> list[Permission]:
+    return permissions_of({own for base, own in OPTIONAL_FEATURES.items() if base in features})
+
+
+def permission_to_deploy(resource: Resource, kind: str) -> Permission | None:
+    """Return the permission for an object of a release, unless every deployment requires it."""
+    if str(resource) in map(str, _DEPLOYED):
+        return None
+    return _row("deploy", resource, _MANAGE, f"deploy the release's {kind}")
 
 
 def find_permission(verb: str, resource: Resource) -> Permission | None:

@@ -83,9 +83,11 @@ class Transport:
         """
         method = _METHODS.get(verb, "GET")
         url = self._credentials.server + (path or resource.path(self._namespace, name))
-        attempt = 0
+        attempt, renewed = 0, False
         while True:
             attempt += 1
+            # A credential plug-in may wait for the user to sign in, so it has no time limit.
+            options = await self._options(**{"Content-Type": content_type})
             try:
                 async with asyncio.timeout(REQUEST_TIMEOUT):
                     response = await self._session.request(
@@ -94,7 +96,7 @@ class Transport:
                         params=query,
                         data=None if body is None else json.dumps(body),
                         allow_redirects=False,
-                        **await self._options(**{"Content-Type": content_type}),
+                        **options,
                     )
                     if response.status >= 300 or not stream:
                         content = await response.read()
@@ -106,6 +108,10 @@ class Transport:
                 continue
             if response.status < 300:
                 return response
+            header = options["headers"].get("Authorization")
+            if response.status == 401 and not renewed and self._credentials.reject(header):
+                attempt, renewed = 0, True
+                continue
             refusal = self.error(response.status, _status(content), verb, resource, name)
             throttled = response.status == 429 and not isinstance(refusal, DisruptionBudgetExceeded)
             unavailable = method == "GET" and response.status in (500, 502, 503, 504)
@@ -131,6 +137,7 @@ class Transport:
         attempt = 0
         while True:
             attempt += 1
+            options = await self._options()
             try:
                 async with asyncio.timeout(REQUEST_TIMEOUT):
                     socket: aiohttp.ClientWebSocketResponse = await self._session.ws_connect(
@@ -138,13 +145,16 @@ class Transport:
                         params=query,
                         protocols=PROTOCOLS,
                         heartbeat=30,
-                        **await self._options(),
+                        **options,
                     )
                 return socket
             except aiohttp.WSServerHandshakeError as error:
                 code = error.status
             except NETWORK_ERRORS as error:
                 raise self.unreachable(error) from None
+            header = options["headers"].get("Authorization")
+            if code == 401 and attempt == 1 and self._credentials.reject(header):
+                continue
             if code == 429 and attempt < ATTEMPTS:
                 await self.back_off(attempt)
                 continue

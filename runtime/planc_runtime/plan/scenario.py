@@ -59,6 +59,8 @@ class ScenarioDeclaration:
     simulator: int | None = None
     idle_faults: bool = False
     """True if a fault without an effect does not make the scenario inconclusive."""
+    fault_targets: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """See `scenario`."""
 
     @property
     def function(self) -> str:
@@ -227,12 +229,14 @@ def scenario(
     needs: Sequence[str] | None = None,
     user_code: Sequence[str | Client] = (),
     python: Sequence[str | Client] = (),
+    fault_targets: Mapping[str, Sequence[str]] | None = None,
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
     `needs` lists the faults and measures that the body uses, unless it calls exactly those itself.
     `user_code` lists the Python functions and clients that it may run. `python` is the name of
-    `user_code` in earlier modules.
+    `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
+    which a kind of fault is confined, so that other pods get no agent for it.
     """
     location = caller_location()
 
@@ -260,6 +264,7 @@ def scenario(
             parameters=getattr(body, PARAMETERS, ()),
             units=units or {},
             location=location,
+            fault_targets=fault_targets or {},
         )
         return _as_test(declaration)
 

@@ -57,7 +57,7 @@ def shares_of(plan: PlanReport) -> PageShares:
     worst_first = sorted(plan.scenarios, key=lambda each: each.is_success)
     drawn = worst_first[:MAX_TIMELINES]
     operations = sum(min(count_rows(each.folder / HISTORY), LIMIT) for each in drawn)
-    logs = sum(len(each.summary.nodes) for each in drawn) * (HEAD + TAIL)
+    logs = sum(len(each.summary.logs) for each in drawn) * (HEAD + TAIL)
     opened = [each for each in worst_first[:MAX_EXPANDED] if not each.is_success] or worst_first[:1]
     return PageShares(
         operations=min(1.0, PAGE / max(1, operations)),
@@ -73,7 +73,7 @@ def timeline_data(
     """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
     limit = max(MIN_OPERATIONS, int(shares.operations * min(len(columns), LIMIT)))
-    logs = read_logs(scenario.folder, scenario.summary.nodes, shares.logs)
+    logs = read_logs(scenario.folder, scenario.summary.logs, shares.logs)
     data = _data(scenario.summary, scenario_events, columns, limit, logs)
     around = _around(scenario.summary, scenario_events, columns)
     if messages := read_messages(scenario.folder, around, 1 / len(shares.drawn)):

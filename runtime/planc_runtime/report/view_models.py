@@ -157,7 +157,7 @@ def _scenario(
         packed=timeline_data(scenario, scenario_events, shares)
         if scenario.name in shares.drawn
         else "",
-        logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.nodes],
+        logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.logs],
         pictures=_pictures(folder / "files"),
         links=[
             *_existing_file_links(plan.folder, folder, _SCENARIO_FILES),

@@ -174,6 +174,8 @@ class ScenarioSummary(Record):
     faults: list[FaultSummary] = Field(default_factory=list)
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
+    other_logs: list[NodeSummary] = Field(default_factory=list)
+    """The logs that belong to no node, such as those of sidecars and the Kubernetes events."""
     conditions: list[str] = Field(default_factory=list)
     """The network conditions that the plan sets before any fault."""
     remarks: list[str] = Field(default_factory=list)
@@ -183,6 +185,10 @@ class ScenarioSummary(Record):
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
+
+    @property
+    def logs(self) -> list[NodeSummary]:
+        return [*self.nodes, *self.other_logs]
 
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder atomically, and return its path."""

@@ -25,7 +25,7 @@ def show_dry_run(project: Project, target: Target, usage: PlanUsage) -> int:
         raise UsageError("no scenario was selected", "`planc list` shows names, tags and bugs")
     root = project.root.absolute()
     with as_usage_error():
-        result = asyncio.run(dry_run(target, usage, str(root)))
+        result = asyncio.run(dry_run(target, usage))
     print(*_lines(result, target, usage, root), sep="\n")
     return FINDINGS if result.refused else CLEAN
 

@@ -107,7 +107,7 @@ def main(arguments: Sequence[str]) -> int:
     if target is not None and options.dry_run:
         from planc.cli.output.kubernetes_dry_run import show_dry_run
 
-        usage = kubernetes_options.usage_of(options, target, project, selection.compiled)
+        usage = kubernetes_options.usage_of(options, target, project, selection)
         return show_dry_run(project, target, usage)
     with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
         run = _Run(options, extra, project, compiled, selection, directory)
@@ -116,7 +116,9 @@ def main(arguments: Sequence[str]) -> int:
         if options.check_determinism:
             return run.check_determinism(gates)
         with run.reporting_no_start():
-            pod = kubernetes_options.runner_pod_for(options, target, project, selection.compiled)
+            pod = kubernetes_options.runner_pod_for(
+                options, target, project, selection.compiled, selection.only
+            )
             stack.enter_context(pod)
         return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
 

@@ -6,7 +6,6 @@ through validation and admission without being stored.
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -15,29 +14,34 @@ from planc import model as m
 from planc.runner.kubernetes import manifests, preflight
 from planc.runner.kubernetes.plan_usage import PlanUsage, ScenarioUsage
 from planc.runner.kubernetes.provisioning import new_settings
+from planc.runner.kubernetes.release_objects import NoHelm, release_objects
+from planc.runner.kubernetes.runner_access import review_access
 from planc.runner.kubernetes.static_values import NotStatic, static_value
 from planc.runner.kubernetes.target import Target
-from planc_runtime.backends.kubernetes.manifests import render
-from planc_runtime.backends.kubernetes.pod_state import default_container
+from planc_runtime.backends.kubernetes.pod_state import default_container, pod_order
 from planc_runtime.backends.kubernetes.workloads import (
     KINDS,
     Workload,
     container_in,
+    initial_replicas,
     selector_of,
     workload_of,
 )
 from planc_runtime.errors import CannotRun, PlancError
-from planc_runtime.interfaces.targets import Release
 from planc_runtime.kubernetes import lease
 from planc_runtime.kubernetes import resources as r
-from planc_runtime.kubernetes.agent_container import Kind, agent_container, agent_kinds
+from planc_runtime.kubernetes.agent_container import ROLLOUTS, Kind, agent_container
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.host_access import check_deployable
+from planc_runtime.kubernetes.memory_headroom import (
+    describe_room,
+    memory_limit,
+    require_headroom,
+    require_limit_above_agents,
+)
 from planc_runtime.kubernetes.permissions import Permission
 from planc_runtime.kubernetes.resources import Object
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL, LEASE_NAME
-
-_ROLLOUTS = {"rollout", "upgrade", "roll_back"}
 
 
 @dataclass
@@ -57,9 +61,9 @@ class DryRun:
         return any(self.checks.values()) or any(self.permissions.values())
 
 
-async def dry_run(target: Target, usage: PlanUsage, root: str) -> DryRun:
+async def dry_run(target: Target, usage: PlanUsage) -> DryRun:
     async with await Client.from_context(target.context, target.namespace) as client:
-        return await _Checker(client, target, root).run(usage)
+        return await _Checker(client, target, usage.root).run(usage)
 
 
 class _Checker:
@@ -71,6 +75,9 @@ class _Checker:
         self._result = DryRun(client.server)
         self._checked: set[tuple[str, object]] = set()
         self._pods: dict[m.Cluster, list[Object]] = {}
+        """The pods of each adopted cluster, in the order of its nodes."""
+        self._templates: dict[m.Cluster, tuple[Workload, Object]] = {}
+        """The workload of each deployed cluster, and the spec of its pods."""
 
     async def _check(
         self, name: str, request: Callable[[], Awaitable[object]], *, key: object = None
@@ -99,13 +106,14 @@ class _Checker:
         features = preflight.features_of(
             self._target, deploys=usage.deploys, creates_namespace=result.creates_namespace
         )
-        result.permissions = await preflight.review(client, features)
+        access = await review_access(client, features, usage)
+        result.permissions = access.required
         if result.creates_namespace:
             body = manifests.namespace(self._settings)
             await self._create(f"create namespace {client.namespace}", r.NAMESPACES, body)
             result.unchecked.append("requests inside the namespace, which does not exist yet")
         elif usable:
-            await self._check_runner(features)
+            await self._check_runner(features, access.more_rules)
         else:
             result.unchecked.append("requests inside the namespace, which the run may not use")
         inside = usable and not result.creates_namespace
@@ -128,8 +136,8 @@ class _Checker:
                 await lease.require_expired(client, held)
             await preflight.require_empty_journal(client, self._target)
 
-    async def _check_runner(self, features: set[str]) -> None:
-        role, _ = manifests.runner_role(self._settings, features)
+    async def _check_runner(self, features: set[str], more_rules: list[Object]) -> None:
+        role, _ = manifests.runner_role(self._settings, features, more_rules)
         await self._create("create the runner's Role", r.ROLES, role)
         pod = manifests.runner_pod(self._settings, self._target.pod_overrides)
         # Admission requires an account that exists, and the runner's does not yet.
@@ -152,7 +160,7 @@ class _Checker:
         listed = await self._client.list(r.PODS, labels=f"{selector},{COMPONENT_LABEL}!=runner")
         self._pods[cluster] = pods = [
             pod
-            for pod in listed
+            for pod in sorted(listed, key=lambda each: pod_order(each["metadata"]["name"]))
             if "deletionTimestamp" not in pod["metadata"]
             and pod["status"].get("phase") not in ("Succeeded", "Failed")
             and (form not in KINDS or str(workload_of(pod)) == f"{form} {name}")
@@ -176,18 +184,17 @@ class _Checker:
             return
         files = [declared.chart] if declared.chart else declared.manifests
         targets[cluster] = [f"deploys {', '.join(each.path for each in files)}"]
-        if declared.chart and shutil.which("helm") is None:
-            self._result.unchecked.append(f"the chart of cluster {cluster.name}, without `helm`")
-            return
         objects: list[Object] = []
 
         async def render_objects() -> None:
-            objects.extend(await render(self._release(plan, cluster, declared), self._client))
+            objects.extend(await release_objects(self._client, self._root, plan, cluster))
 
         try:
             await self._check(
                 f"render the release of cluster {cluster.name}", render_objects, key=cluster
             )
+        except NoHelm:
+            self._result.unchecked.append(f"the chart of cluster {cluster.name}, without `helm`")
         except NotStatic:
             self._result.unchecked.append(f"cluster {cluster.name}, whose values are computed")
         for body in objects:
@@ -227,23 +234,13 @@ class _Checker:
         if pods.container is not None and "template" in spec:
             container = str(static_value(pods.container, plan, cluster))
             container_in(spec["template"], container, f"the {wanted}")
-        nodes, replicas = len(cluster.node_names), spec.get("replicas", 1)
+        self._templates[cluster] = wanted, spec.get("template", {}).get("spec", {})
+        nodes, replicas = len(cluster.node_names), initial_replicas(wanted, {"spec": spec}, objects)
         if cluster.counted and replicas != nodes:
             raise CannotRun(
                 f"the cluster has {nodes} nodes, but the {wanted} has {replicas} replicas",
                 help="make the number after `nodes` and the number of pods equal",
             )
-
-    def _release(self, plan: m.Plan, cluster: m.Cluster, declared: m.Release) -> Release:
-        value = partial(static_value, plan=plan, cluster=cluster)
-        default_name = cluster.name.lower().replace("_", "-").strip("-")
-        return Release(
-            chart=f"{self._root}/{declared.chart.path}" if declared.chart else None,
-            name=str(value(declared.name)) if declared.name else default_name,
-            manifests=tuple(f"{self._root}/{each.path}" for each in declared.manifests),
-            values_files=tuple(f"{self._root}/{each.path}" for each in declared.values_files),
-            values={name: value(each) for name, each in declared.values},
-        )
 
     async def _deploy(self, body: Object, inside: bool) -> None:
         check_deployable(body, self._settings)
@@ -259,22 +256,40 @@ class _Checker:
 
     async def _check_faults(self, scenario: ScenarioUsage, inside: bool) -> None:
         names = {fault.name for fault in scenario.faults}
-        agents = agent_kinds(scenario.scenario.capabilities)
         if "drain" in names and not self._target.allow_drain:
             self._result.checks["drain nodes"] = CannotRun(
                 "draining nodes needs an opt-in", help="pass --allow-drain"
             )
+        agents: set[Kind] = set()
+        for cluster in scenario.deployed:
+            needs = [scenario.agents_of(cluster, node) for node in cluster.node_names]
+            # planc itself starts and stops the nodes of a cluster without pods.
+            agents.update(k for each in needs for k in each if cluster.pods or k == "network")
+            await self._check_limit(cluster, max(needs, key=len, default=[]))
         if not inside:
             return
-        for kind in agents if scenario.deployed else ():
+        for kind in sorted(agents):
             # The pods do not exist yet, so admission judges a pod that has the agent's container.
             agent = self._agent(kind, "")
             agent.pop("targetContainerName", None)
             pod = {"metadata": {"generateName": "planc-"}, "spec": {"containers": [agent]}}
             await self._create(f"start {kind} agents", r.PODS, pod)
         for cluster in scenario.adopted:
-            for pod in self._pods.get(cluster, ()):
-                await self._check_pod(pod, names, agents)
+            for node, pod in zip(cluster.node_names, self._pods.get(cluster, ()), strict=False):
+                await self._check_pod(pod, names, scenario.agents_of(cluster, node))
+
+    async def _check_limit(self, cluster: m.Cluster, agents: list[Kind]) -> None:
+        """Compare the agents with the memory limit of pods that do not exist yet."""
+        workload, spec = self._templates.get(cluster, (None, {}))
+        name = f"fit the agents into the pods of cluster {cluster.name}"
+        try:
+            if agents and memory_limit(spec):
+                require_limit_above_agents(spec, f"the {workload}", agents)
+                self._result.unchecked.append(describe_room(spec, f"the {workload}", agents))
+        except CannotRun as error:
+            self._result.checks[name] = error
+        except ValueError:
+            pass  # The API server refuses a limit that is not a quantity.
 
     def _agent(self, kind: Kind, target: str) -> Object:
         return agent_container(kind, self._settings.image, self._settings.image_pull_policy, target)
@@ -288,6 +303,9 @@ class _Checker:
                 f"it uses {' and '.join(shared)}",
                 help="`hostPID` needs --allow-host-access, and `hostNetwork` is not supported",
             )
+        if agents and memory_limit(pod["spec"]):
+            fit = partial(require_headroom, client, pod, agents)
+            await self._check(f"fit the agents into pod {name}", fit, key=tuple(agents))
         for kind in agents:
             change = {"spec": {"ephemeralContainers": [self._agent(kind, default_container(pod))]}}
             await self._check(
@@ -305,7 +323,7 @@ class _Checker:
         if "drain" in faults and self._target.allow_drain and (node := pod["spec"].get("nodeName")):
             cordon = {"spec": {"unschedulable": True}}
             await self._check(f"cordon node {node}", partial(patch, r.NODES, node, cordon))
-        if faults & _ROLLOUTS and (workload := workload_of(pod)) is not None:
+        if faults & ROLLOUTS and (workload := workload_of(pod)) is not None:
             restart = {"spec": {"template": {"metadata": {"annotations": self._settings.labels}}}}
             roll_out = partial(patch, workload.resource, workload.name, restart)
             await self._check(f"roll out {workload}", roll_out)

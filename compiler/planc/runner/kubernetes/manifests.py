@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.kubernetes.cleanup import CREATED_ANNOTATION, drain_role_name
-from planc_runtime.kubernetes.permissions import permissions_of, rbac_rules
+from planc_runtime.kubernetes.permissions import optional_permissions, permissions_of, rbac_rules
 from planc_runtime.kubernetes.resources import CLUSTER_ROLES, Object
 from planc_runtime.kubernetes.runner.protocol import WORK
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL, SETTINGS_VARIABLE, RunSettings
@@ -52,10 +52,12 @@ def service_account(settings: RunSettings) -> Object:
     return of_runner(_object("ServiceAccount", SERVICE_ACCOUNT), settings)
 
 
-def runner_role(settings: RunSettings, features: Collection[str]) -> tuple[Object, Object]:
+def runner_role(
+    settings: RunSettings, features: Collection[str], more_rules: Sequence[Object] = ()
+) -> tuple[Object, Object]:
     """Return the Role of the runner pod and its binding."""
     granted = [each for each in permissions_of(set(features) - {"launch"}) if not each.cluster_wide]
-    role = _object("Role", settings.runner_pod, rules=rbac_rules(granted))
+    role = _object("Role", settings.runner_pod, rules=[*rbac_rules(granted), *more_rules])
     binding = _binding("RoleBinding", settings.runner_pod, role, [_runner(settings.namespace)])
     return of_runner(role, settings), of_runner(binding, settings)
 
@@ -84,6 +86,7 @@ def temporary_drain_role(settings: RunSettings) -> tuple[Object, Object]:
 def user_role(namespace: str, features: Collection[str], users: Sequence[Object]) -> list[Object]:
     """Return the objects that give users the permissions of these features."""
     granted = [each for each in permissions_of(features) if not each.cluster_wide]
+    granted += optional_permissions(features)
     objects = [role := _object("Role", USER_ROLE, rules=rbac_rules(granted))]
     objects += [_binding("RoleBinding", USER_ROLE, role, users)] if users else []
     for each in objects:

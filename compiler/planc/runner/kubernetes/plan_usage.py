@@ -7,10 +7,12 @@ from dataclasses import dataclass
 
 from planc import model as m
 from planc.pipeline.scenario_index import builtin_faults
-from planc.project.project import Compiled, Project
+from planc.project.project import Project
 from planc.runner.filter_expressions import matches_any
 from planc.runner.kubernetes.target import BACKEND
-from planc.runner.selection import UnaffectedScenario
+from planc.runner.selection import Selection, UnaffectedScenario
+from planc.vocabulary import FAULTS
+from planc_runtime.kubernetes.agent_container import Kind, agent_kinds, faults_on
 
 
 @dataclass(frozen=True)
@@ -24,10 +26,22 @@ class ScenarioUsage:
     def faults(self) -> list[m.FaultInjection]:
         return builtin_faults(self.plan, self.scenario)
 
+    def agents_of(self, cluster: m.Cluster, node: str) -> list[Kind]:
+        """Return the kinds of agent that the pod of a node gets."""
+        kinds, targets = (
+            {each.name for each in self.faults},
+            m.fault_targets(self.plan, self.scenario),
+        )
+        # The declared conditions of a cluster's links are applied like a delay.
+        own = faults_on(cluster.name, node, kinds, targets) | ({"slow"} if cluster.links else set())
+        return agent_kinds({FAULTS[each].capability for each in own})
+
 
 @dataclass(frozen=True)
 class PlanUsage:
     scenarios: tuple[ScenarioUsage, ...]
+    root: str = ""
+    """The absolute path of the project."""
 
     @property
     def deploys(self) -> bool:
@@ -41,24 +55,26 @@ class PlanUsage:
 
 def plan_usage(
     project: Project,
-    compiled: Compiled,
+    selection: Selection,
     *,
     adopt: bool,
     k: str | None = None,
     tags: str | None = None,
 ) -> PlanUsage:
     """Describe the scenarios that the backend would run, given the options `-k` and `-m`."""
+    compiled, chosen = selection.compiled, selection.scenarios()
     models = project.snapshot([str(project.root / plan.source) for plan in compiled.plans]).plans
     found: list[ScenarioUsage] = []
     for plan in compiled.plans:
         selected = {
             each.title
-            for each in plan.scenarios
+            for own, each in chosen
             # `-k` can also match the values of a case.
-            if each.cases or matches_any([UnaffectedScenario(plan, each, "")], k, tags)
+            if own is plan
+            and matches_any([UnaffectedScenario(plan, each, "")], None if each.cases else k, tags)
         }
         found += _usage(models[plan.source], selected, adopt)
-    return PlanUsage(tuple(found))
+    return PlanUsage(tuple(found), str(project.root.absolute()))
 
 
 def _usage(plan: m.Plan, selected: set[str], adopt: bool) -> Iterator[ScenarioUsage]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Mapping, Sequence
 
 from planc.runner.kubernetes.target import Target
 from planc_runtime.errors import CannotRun
@@ -12,7 +12,7 @@ from planc_runtime.kubernetes.cleanup import creator_of
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.errors import MissingPermission, missing_permission
 from planc_runtime.kubernetes.journal import Journal
-from planc_runtime.kubernetes.permissions import BASIC_FEATURES, Permission, permissions_of
+from planc_runtime.kubernetes.permissions import BASIC_FEATURES, Permission
 from planc_runtime.kubernetes.resources import LEASES, NAMESPACES, Object
 from planc_runtime.kubernetes.settings import LEASE_NAME, OPT_IN_LABEL
 
@@ -78,8 +78,8 @@ async def require_empty_journal(client: Client, target: Target) -> None:
         )
 
 
-async def review(client: Client, features: Collection[str]) -> dict[Permission, list[str]]:
-    """Return the permissions of the features, each with the verbs that the user lacks."""
+async def review(client: Client, permissions: Sequence[Permission]) -> dict[Permission, list[str]]:
+    """Return each permission with the verbs that the user lacks."""
     limit = asyncio.Semaphore(_CONCURRENT_REVIEWS)
 
     async def lacking(each: Permission) -> list[str]:
@@ -90,16 +90,14 @@ async def review(client: Client, features: Collection[str]) -> dict[Permission, 
                 if not await client.allowed(verb, each.resource, cluster_wide=each.cluster_wide)
             ]
 
-    permissions = permissions_of(features)
     return dict(zip(permissions, await asyncio.gather(*map(lacking, permissions)), strict=True))
 
 
-async def require_permissions(client: Client, features: Collection[str]) -> None:
-    reviewed = await review(client, features)
+def require_permissions(reviewed: Mapping[Permission, list[str]], namespace: str) -> None:
     lacking = list(
         dict.fromkeys((verb, each.resource) for each, verbs in reviewed.items() for verb in verbs)
     )
     if lacking:
-        first = missing_permission(*lacking[0], client.namespace)
+        first = missing_permission(*lacking[0], namespace)
         more = f" (and {len(lacking) - 1} more, which `planc run --dry-run` lists)"
         raise MissingPermission(first.message + more * (len(lacking) > 1), help=first.help)

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from planc.runner.kubernetes import manifests, preflight
 from planc.runner.kubernetes.plan_usage import PlanUsage
+from planc.runner.kubernetes.runner_access import review_access
 from planc.runner.kubernetes.target import Target
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes import lease
@@ -64,7 +65,8 @@ class Provisioner:
         self._features = preflight.features_of(
             target, deploys=self._usage.deploys, creates_namespace=namespace is None
         )
-        await preflight.require_permissions(client, self._features)
+        self._access = await review_access(client, self._features, self._usage)
+        preflight.require_permissions(self._access.required, client.namespace)
         if namespace is None:
             self.settings = replace(self.settings, owns_namespace=True)
             await client.create(r.NAMESPACES, manifests.namespace(self.settings))
@@ -76,7 +78,7 @@ class Provisioner:
     async def start_pod(self) -> Object:
         client, settings = self._client, self.settings
         await self._create_service_account()
-        role, binding = manifests.runner_role(settings, self._features)
+        role, binding = manifests.runner_role(settings, self._features, self._access.more_rules)
         await client.create(r.ROLES, role)
         await client.create(r.ROLE_BINDINGS, binding)
         if settings.owns_namespace:

@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from planc_runtime.backends.kubernetes import manifests
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.workloads import KINDS, change_container, container_in
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.interfaces.targets import Pods, Release
@@ -40,10 +41,13 @@ class Created:
 
 
 class Deployer:
-    def __init__(self, client: Client, run: RunSettings, journal: Journal) -> None:
+    def __init__(
+        self, client: Client, run: RunSettings, journal: Journal, containers: ContainerObserver
+    ) -> None:
         self._client = client
         self._run = run
         self._journal = journal
+        self._containers = containers
         self._created: dict[tuple[str, str], Created] = {}
         """By kind and name."""
         self._resources: dict[tuple[str, str], Resource] = {}
@@ -130,7 +134,7 @@ class Deployer:
     async def _delete_leftovers(self, hurried: set[str]) -> list[str]:
         left = []
         for resource in (PODS, VOLUME_CLAIMS):
-            for body in await self._client.list(resource, labels=self._selector):
+            for body in await self._client.list(resource, labels=self.selector):
                 name, uid = body["metadata"]["name"], body["metadata"]["uid"]
                 left.append(f"{resource.plural}/{name}")
                 if uid not in hurried:
@@ -140,7 +144,8 @@ class Deployer:
         return left
 
     @property
-    def _selector(self) -> str:
+    def selector(self) -> str:
+        """The label selector of all that the scenario has deployed."""
         return f"{self._run.selector},{DEPLOYED_LABEL}=true"
 
     def _labelled(self, body: Object) -> Object:
@@ -191,7 +196,9 @@ class Deployer:
             message = f"the Helm hook {hook.name} did not complete within {_HOOK_TIMEOUT:g} s"
             raise CannotRun(message) from None
         if _outcome(body) == "Failed":
-            raise CannotRun(f"the Helm hook {hook.name} failed")
+            await self._containers.flush()
+            output = self._containers.output_of_hook(hook.name)
+            raise CannotRun(f"the Helm hook {hook.name} failed", help=output)
 
 
 def key_of(body: Object) -> tuple[str, str]:

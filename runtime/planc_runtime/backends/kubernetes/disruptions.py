@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.pod_state import PodState, controller_of
 from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.backends.kubernetes.release_node import START_TIMEOUT, ReleaseNode, Removals
@@ -32,6 +33,8 @@ BUDGET_TIMEOUT = 30.0
 _REMOVAL_MARGIN = 60.0
 """Seconds beyond its grace period that kubelet gets to remove a pod."""
 _RETRY = 0.5
+_INIT_ATTEMPTS = 4
+"""The failures of a replacement's init container to wait for. Another fault may cause a few."""
 
 
 @dataclass(slots=True)
@@ -53,6 +56,7 @@ class Disruptions:
     tracker: PodTracker
     nodes: Mapping[str, ReleaseNode]
     removals: Removals
+    containers: ContainerObserver
     _drains: Counter[str] = field(default_factory=Counter)
     """The number of active drains of each Kubernetes node."""
     _cordons: dict[str, Entry] = field(default_factory=dict)
@@ -179,10 +183,17 @@ class Disruptions:
         def waiting() -> list[str]:
             return [n for n in nodes if not (self.tracker[n].running and self.tracker[n].live)]
 
+        def is_over() -> bool:
+            for pod in (self.tracker[node] for node in waiting()):
+                if problem := self.containers.failed_init(pod, _INIT_ATTEMPTS):
+                    output = self.containers.last_output(pod)
+                    raise Inconclusive(f"no replacement ran: {problem}", help=output)
+            return not waiting() or self._is_blocked(waiting())
+
         try:
             async with asyncio.timeout(START_TIMEOUT):
                 # While another drain lasts, a pod may have nowhere to go.
-                await self.tracker.until(lambda: not waiting() or self._is_blocked(waiting()))
+                await self.tracker.until(is_over)
                 # The engine learns of the new pods in a task of its own.
                 while any(self.nodes[n].starting for n in nodes if n not in waiting()):  # noqa: ASYNC110
                     await asyncio.sleep(0.01)

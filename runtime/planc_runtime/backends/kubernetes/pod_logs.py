@@ -1,9 +1,9 @@
-"""Copier of a node's log from the API server to a local file, across restarts and replacements."""
+"""Copier of a container's log from the API server to a file, across restarts and replacements."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,7 +27,11 @@ class Position:
 
 
 class LogCopier:
-    def __init__(self, client: Client, path: Path) -> None:
+    def __init__(
+        self, client: Client, path: Path, grew: Callable[[int], None] = lambda _: None
+    ) -> None:
+        """`grew` receives the size of the file after each write."""
+        self._grew = grew
         self._client = client
         self._path = path
         self.error: ApiError | None = None
@@ -40,15 +44,17 @@ class LogCopier:
         return Position(text.partition(b" ")[0], 1) if text else Position()
 
     async def follow_pod(
-        self, tracker: PodTracker, node: str, first: PodState, position: Position
+        self,
+        tracker: PodTracker,
+        current: Callable[[], PodState],
+        first: PodState,
+        position: Position,
     ) -> None:
-        """Copy the log of a node's container until its pod is gone."""
+        """Copy the log of a container until `current` returns another pod, or none."""
         restarts = first.restarts
         while True:
-            await tracker.until(
-                lambda: tracker[node].container_id or tracker[node].uid != first.uid
-            )
-            pod = tracker[node]
+            await tracker.until(lambda: current().container_id or current().uid != first.uid)
+            pod = current()
             if pod.uid != first.uid:
                 return
             if pod.restarts > restarts:
@@ -58,18 +64,24 @@ class LogCopier:
             await self.copy(pod.pod, pod.container, position)
             # The stream of a running container also ends when a connection breaks.
             with suppress(TimeoutError):
-                async with asyncio.timeout(_RETRY if tracker[node].running else None):
-                    await tracker.until(lambda seen=pod: _is_new(tracker[node], seen))  # type: ignore[misc]
+                async with asyncio.timeout(_RETRY if current().running else None):
+                    await tracker.until(lambda seen=pod: _is_new(current(), seen))  # type: ignore[misc]
 
     async def copy(
-        self, pod: str, container: str, position: Position, *, previous: bool = False
+        self,
+        pod: str,
+        container: str,
+        position: Position,
+        *,
+        previous: bool = False,
+        follow: bool = True,
     ) -> bool:
         """Append a container's lines after a position. Return False if the stream failed."""
         since = position.time.decode()
         stream = self._client.logs(
             pod,
             container,
-            follow=not previous,
+            follow=follow and not previous,
             previous=previous,
             timestamps=True,
             since_time=since,
@@ -104,7 +116,9 @@ class LogCopier:
             async for chunk in stream:
                 *lines, pending = (pending + chunk).split(b"\n")
                 file.write(b"".join(map(new_text, lines)))
+                self._grew(file.tell())
             file.write(new_text(pending))
+            self._grew(file.tell())
 
 
 def _is_new(pod: PodState, seen: PodState) -> bool:

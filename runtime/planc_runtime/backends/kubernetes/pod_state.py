@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 
+from planc_runtime.kubernetes.memory_headroom import lasting_containers
 from planc_runtime.kubernetes.resources import Object
 
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
@@ -69,18 +71,23 @@ class PodState:
     @property
     def hopeless(self) -> bool:
         """True if it will evidently not get ready by itself."""
-        obstacle = "" if self.ready else self.obstacle()
-        loops = "CrashLoopBackOff" in obstacle and self.restarts >= _HOPELESS_RESTARTS
-        return loops or any(reason in obstacle for reason in _NO_IMAGE)
+        if self.ready or not self.live:
+            return False
+        lasting = {each["name"] for each in lasting_containers(self.body["spec"])}
+        return any(
+            each.get("state", {}).get("waiting", {}).get("reason") in _NO_IMAGE
+            or (
+                each["name"] in lasting
+                and "running" not in each.get("state", {})
+                and each.get("restartCount", 0) >= _HOPELESS_RESTARTS
+            )
+            for each in container_statuses(self.body)
+        )
 
     @property
     def missing_image(self) -> str:
         """The first image that its node could not pull, or nothing."""
-        status = self.body.get("status") or {}
-        for each in (
-            *status.get("initContainerStatuses", []),
-            *status.get("containerStatuses", []),
-        ):
+        for each in container_statuses(self.body):
             if each.get("state", {}).get("waiting", {}).get("reason") in (
                 *_NO_IMAGE,
                 "ErrImagePull",
@@ -106,17 +113,21 @@ class PodState:
         status = self.body.get("status") or {}
         if self.terminating or self.finished:
             return f"pod {self.pod} is {'terminating' if self.terminating else status['phase']}"
-        for each in (
-            *status.get("initContainerStatuses", []),
-            *status.get("containerStatuses", []),
-        ):
+        for each in container_statuses(self.body):
             waiting = each.get("state", {}).get("waiting", {})
             if waiting.get("reason") not in (None, "PodInitializing"):
                 reason = ": ".join(filter(None, (waiting["reason"], waiting.get("message"))))
                 return f"container {each['name']} of pod {self.pod} is waiting: {reason}"
+            if code := each.get("state", {}).get("terminated", {}).get("exitCode"):
+                return f"container {each['name']} of pod {self.pod} exited with {code}"
         unmet = (each for each in status.get("conditions") or [] if each["status"] != "True")
         message = next((each["message"] for each in unmet if each.get("message")), "")
         return f"pod {self.pod} is not ready" + (f": {message}" if message else "")
+
+
+def pod_order(name: str) -> str:
+    """Return the key by which pods get their nodes, with `db-2` before `db-10`."""
+    return re.sub(r"\d+$", lambda number: number[0].zfill(9), name)
 
 
 def default_container(pod: Object) -> str:
@@ -127,9 +138,15 @@ def default_container(pod: Object) -> str:
     return str(named if named in names else names[0])
 
 
-def container_status(pod: Object, name: str) -> Object:
+def container_statuses(pod: Object) -> list[Object]:
+    """Return the statuses of a pod's own containers, in the order in which they start."""
     status = pod.get("status") or {}
-    statuses = (*status.get("containerStatuses", []), *status.get("ephemeralContainerStatuses", []))
+    return [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]
+
+
+def container_status(pod: Object, name: str) -> Object:
+    ephemeral = (pod.get("status") or {}).get("ephemeralContainerStatuses", [])
+    statuses = (*container_statuses(pod), *ephemeral)
     return next((each for each in statuses if each["name"] == name), {})
 
 

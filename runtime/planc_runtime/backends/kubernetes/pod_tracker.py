@@ -7,13 +7,12 @@ node whose pod has ended or is terminating.
 from __future__ import annotations
 
 import asyncio
-import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from planc_runtime.backends.kubernetes.pod_state import PodState, controller_of
+from planc_runtime.backends.kubernetes.pod_state import PodState, controller_of, pod_order
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes.resources import PODS, Object
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL
@@ -40,9 +39,9 @@ class PodGroup:
     synced: bool = False
 
     def live(self) -> list[PodState]:
-        """Return the pods that are meant to stay, with `db-2` before `db-10`."""
+        """Return the pods that are meant to stay, in the order of their names."""
         found = [each for each in self.pods.values() if each.live]
-        return sorted(found, key=lambda each: re.sub(r"\d+$", lambda n: n[0].zfill(9), each.pod))
+        return sorted(found, key=lambda each: pod_order(each.pod))
 
     def unassigned(self) -> list[PodState]:
         """Return the pods without a node, such as the surplus pods of a rollout."""
@@ -56,6 +55,7 @@ class PodTracker:
         self._states: dict[str, PodState] = {}
         self._groups: dict[str, PodGroup] = {}
         self._listeners: list[Listener] = []
+        self._pod_listeners: list[Callable[[Object, bool], None]] = []
         self._tasks: list[asyncio.Task[None]] = []
         self._changed = asyncio.Event()
         self.error: CannotRun | None = None
@@ -76,6 +76,10 @@ class PodTracker:
     def subscribe(self, listener: Listener) -> None:
         """Call a function after every update of a node's pod. It must not block or raise."""
         self._listeners.append(listener)
+
+    def subscribe_to_all(self, listener: Callable[[Object, bool], None]) -> None:
+        """Call a function with each version of each pod, and with whether the pod was deleted."""
+        self._pod_listeners.append(listener)
 
     async def until(self, condition: Callable[[], object]) -> None:
         """Wait until a condition on the pods holds. The caller sets the timeout."""
@@ -124,7 +128,10 @@ class PodTracker:
         """Apply one event of a group's watch."""
         pod = PodState.of(body, group.container)
         is_runner = (body["metadata"].get("labels") or {}).get(COMPONENT_LABEL) == "runner"
-        gone = deleted or is_runner or not group.accepts(body)
+        foreign = is_runner or not group.accepts(body)
+        for listener in () if foreign else self._pod_listeners:
+            listener(body, deleted)
+        gone = deleted or foreign
         if gone:
             group.pods.pop(pod.uid, None)
         else:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Coroutine
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.backends.kubernetes.api_thread import ApiThread
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.faults import PodFaults
 from planc_runtime.backends.kubernetes.pod_files import PodFiles
 from planc_runtime.backends.kubernetes.pod_logs import LogCopier, Position
@@ -22,11 +24,14 @@ from planc_runtime.interfaces.external_nodes import ExitCause
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 from planc_runtime.kubernetes.client import Client
+from planc_runtime.kubernetes.memory_headroom import lasting_containers
 
 START_TIMEOUT = 330.0
 """Seconds to wait for a container. kubelet's back-off grows to five minutes."""
 NO_ADDRESS = "127.255.255.254"
 """Where clients connect while a node has no pod. Its old address may belong to a stranger."""
+_LAG = 5.0
+"""Seconds for kubelet to report the result of a probe."""
 _GRACEFUL_OR_KILLED = (0, -9, -15)
 
 
@@ -41,7 +46,7 @@ class Removals:
 
 
 class ReleaseNode:
-    """See `ExternalNode`."""
+    """See `ExternalNode` and `HasSidecars`."""
 
     def __init__(
         self,
@@ -51,6 +56,7 @@ class ReleaseNode:
         tracker: PodTracker,
         faults: PodFaults,
         removals: Removals,
+        containers: ContainerObserver,
     ) -> None:
         assert placement.log is not None
         self.placement = placement
@@ -68,6 +74,7 @@ class ReleaseNode:
         self._tracker = tracker
         self._faults = faults
         self._removals = removals
+        self._containers = containers
         self._state = NodeState.CREATED
         self._incarnation = PodState()
         self._ending: NodeState | None = None
@@ -94,6 +101,26 @@ class ReleaseNode:
         ended = self._state in (NodeState.STOPPED, NodeState.CRASHED)
         stale = ended and self.pod.container_id == self._incarnation.container_id
         return self.pod.ready and not stale
+
+    @property
+    def sidecar_restarts(self) -> int:
+        return self._containers.sidecar_exits(self._name)
+
+    async def obstacle(self) -> str:
+        """See `HasSidecars`. kubelet probes less often than planc, so it gets time to agree."""
+        if self.placement.balancers and not self._has_stopped_sidecar():
+            probe = self.pod.container_spec.get("readinessProbe") or {}
+            periods = probe.get("periodSeconds", 10) * probe.get("successThreshold", 1)
+            with suppress(TimeoutError):
+                async with asyncio.timeout(probe.get("initialDelaySeconds", 0) + periods + _LAG):
+                    await self._tracker.until(lambda: self.pod.ready or not self.pod.live)
+        unused = self.placement.balancers and not self.pod.ready
+        return self.pod.obstacle() if unused or self._has_stopped_sidecar() else ""
+
+    def _has_stopped_sidecar(self) -> bool:
+        pod = self.pod
+        names = {each["name"] for each in lasting_containers(pod.body.get("spec", {}))}
+        return any(not PodState.of(pod.body, name).running for name in names - {pod.container})
 
     async def open(self, *, adopted: bool) -> None:
         """Start following the pod. The earlier log of an adopted pod is not the scenario's."""
@@ -132,7 +159,10 @@ class ReleaseNode:
         pod = self.pod
         if self._state is NodeState.CREATED:
             if pod.hopeless:
-                raise CannotRun(f"node {self._name} does not start: {pod.obstacle()}")
+                raise CannotRun(
+                    f"node {self._name} does not start: {pod.obstacle()}",
+                    help=self._containers.last_output(pod),
+                )
             return pod.ready
         is_new = pod.container_id != self._incarnation.container_id
         return self._state is NodeState.RUNNING or (is_new and pod.running and bool(pod.address))
@@ -201,7 +231,7 @@ class ReleaseNode:
         self._exited.set()
 
     def _follow_log(self, pod: PodState, position: Position) -> None:
-        work = self.copier.follow_pod(self._tracker, self._name, pod, position)
+        work = self.copier.follow_pod(self._tracker, lambda: self.pod, pod, position)
         self._tasks.append(asyncio.create_task(work, name=f"log of {self._name}"))
 
     def _publish_address(self, address: str) -> None:

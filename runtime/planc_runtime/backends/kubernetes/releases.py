@@ -8,12 +8,14 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from planc_runtime.backends.kubernetes import manifests
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.deployer import Deployer, key_of, plant
 from planc_runtime.backends.kubernetes.pod_state import PodState
 from planc_runtime.backends.kubernetes.pod_tracker import PodGroup, PodTracker
 from planc_runtime.backends.kubernetes.workloads import (
     Workload,
     container_in,
+    initial_replicas,
     selector_of,
     workload_of,
 )
@@ -66,12 +68,18 @@ class AttachedCluster:
 
 class Releases:
     def __init__(
-        self, client: Client, run: RunSettings, tracker: PodTracker, deployer: Deployer
+        self,
+        client: Client,
+        run: RunSettings,
+        tracker: PodTracker,
+        deployer: Deployer,
+        containers: ContainerObserver,
     ) -> None:
         self._client = client
         self._run = run
         self._tracker = tracker
         self._deployer = deployer
+        self._containers = containers
         self._installations: dict[object, Installation] = {}
         self.clusters: list[AttachedCluster] = []
 
@@ -82,7 +90,9 @@ class Releases:
         """Deploy or find the pods of a cluster, and give each node one. Raises CannotRun."""
         release = None if self._run.adopt else target.release
         installation = None if release is None else await self._install(release, pods)
-        cluster = AttachedCluster(target, pods, await self._group(target, pods), installation)
+        cluster = AttachedCluster(
+            target, pods, await self._group(target, pods, installation), installation
+        )
         await self._tracker.follow(cluster.group)
         found = await self._wait_for_pods(cluster)
         for pod in found:
@@ -106,9 +116,14 @@ class Releases:
         return installation
 
     async def _deploy(self, installation: Installation) -> None:
+        self._containers.note_installation(complete=False)
+        if installation is next(iter(self._installations.values())):
+            # The observer needs the pods that are not nodes too, such as those of hooks.
+            await self._tracker.follow(PodGroup(self._deployer.selector))
         installation.objects = await self._render(installation, installation.release)
         await self._deployer.install(installation.objects)
         await self._deployer.run_hooks(installation.objects, "post-install")
+        self._containers.note_installation(complete=True)
 
     async def upgrade(self, installation: Installation, release: Release) -> None:
         """Give a deployed release other values. The caller waits for its pods."""
@@ -127,7 +142,9 @@ class Releases:
             plant(objects, pods, planted)
         return objects
 
-    async def _group(self, target: ClusterTarget, pods: Pods) -> PodGroup:
+    async def _group(
+        self, target: ClusterTarget, pods: Pods, installation: Installation | None
+    ) -> PodGroup:
         if pods.kind == "selector":
             if not pods.name.strip():
                 raise CannotRun(f"the selector of the cluster {target.cluster} is empty")
@@ -142,7 +159,11 @@ class Releases:
                 help=f"it has: {', '.join(names) or 'none'}",
             ) from None
         container_in(body["spec"]["template"], pods.container, f"the {workload}")
-        if (replicas := body["spec"].get("replicas", 1)) != len(target.nodes):
+        declared = installation.objects if installation else []
+        # An autoscaler may already have added pods for the load of their own start.
+        own = (e for e in declared if (e["kind"].lower(), key_of(e)[1]) == (pods.kind, pods.name))
+        replicas = initial_replicas(workload, next(own, body), declared)
+        if replicas != len(target.nodes):
             raise _wrong_count(target, f"the {workload} has {replicas} replicas")
         return PodGroup(selector_of(body), pods.container, workload.controls)
 
@@ -156,7 +177,9 @@ class Releases:
             return [each for each in pods if not (each.ready if adopted else each.container_id)]
 
         def complete() -> bool:
-            return len(cluster.group.live()) == wanted and not unusable()
+            count = len(cluster.group.live())
+            enough = count == wanted or (count > wanted and cluster.pods.kind != "selector")
+            return enough and not unusable()
 
         while not complete():
             waited, count = time.monotonic() - began, len(cluster.group.live())
@@ -167,19 +190,27 @@ class Releases:
             stuck = waited > HOPELESS_AFTER and (
                 not count or any(each.hopeless for each in cluster.group.live())
             )
-            if waited > limit or stuck:
-                reasons = _obstacles(unusable()) or [f"{count} of its {wanted} pods exist"]
+            failures = [*filter(None, map(self._containers.failed_init, unusable()))]
+            if waited > limit or stuck or failures:
+                reasons = failures[:1] or _obstacles(unusable())
+                reasons = reasons or [f"{count} of its {wanted} pods exist"]
                 state = "is not healthy" if adopted else f"did not start within {waited:.0f} s"
                 raise CannotRun(
                     f"the cluster {cluster.target.cluster} {state}: {'; '.join(reasons)}",
-                    help=_IMAGE_HELP
-                    if any(each.missing_image for each in unusable())
-                    else await self._warnings(cluster),
+                    help=await self._advice(cluster, unusable()),
                 )
             with suppress(TimeoutError):
                 async with asyncio.timeout(1):
                     await self._tracker.until(complete)
-        return cluster.group.live()
+        return cluster.group.live()[:wanted]
+
+    async def _advice(self, cluster: AttachedCluster, pods: list[PodState]) -> str:
+        """Return what shows best why some pods do not start."""
+        if any(each.missing_image for each in pods):
+            return _IMAGE_HELP
+        await self._containers.flush()
+        output = next(filter(None, map(self._containers.last_output, pods)), "")
+        return output or await self._warnings(cluster)
 
     async def _warnings(self, cluster: AttachedCluster) -> str:
         """Return the last warnings about a cluster, such as a refusal by Pod Security."""

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.deployer import Deployer, key_of
 from planc_runtime.backends.kubernetes.pod_state import PodState
 from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
@@ -57,6 +58,7 @@ class Rollouts:
     releases: Releases
     deployer: Deployer
     removals: Removals
+    containers: ContainerObserver
     _originals: dict[Workload, Original] = field(default_factory=dict)
 
     async def roll_out(self, nodes: Sequence[str], change: PodChange) -> Evidence:
@@ -83,9 +85,12 @@ class Rollouts:
             await self._change_template(workload, cluster, change)
         began = time.monotonic()
         if problem := await self._wait_settled(cluster, workloads, set(old.values())):
+            await self.containers.flush()
+            outputs = (self.containers.last_output(e) for e in cluster.group.live() if not e.ready)
             raise StepFailed(
                 f"the rollout of {cluster.target.cluster} did not complete within "
-                f"{time.monotonic() - began:.0f} s: {problem}"
+                f"{time.monotonic() - began:.0f} s: {problem}",
+                help=next(filter(None, outputs), ""),
             )
         if installation and upgraded:
             await self.deployer.run_hooks(installation.objects, "post-upgrade")
@@ -109,7 +114,9 @@ class Rollouts:
                 raise NotSupported("kubernetes", f"{feature}: {reason}")
             body = await self.client.get(workload.resource, workload.name)
             own = sum(workload.controls(pod.body) for pod in cluster.group.nodes.values())
-            outside = "it also has pods outside the cluster" * (body["spec"]["replicas"] > own)
+            # An autoscaler may have added pods to a workload that the cluster names as a whole.
+            is_part = cluster.pods.kind == "selector" and body["spec"]["replicas"] > own
+            outside = "it also has pods outside the cluster" * is_part
             if reason := manual_update(body) or outside:
                 raise NotSupported("kubernetes", f"{feature} through the {workload}: {reason}")
             found.append(workload)
@@ -172,6 +179,10 @@ class Rollouts:
                 if all(map(is_settled, bodies)):
                     self.removals.requested.difference_update(cluster.group.pods)
                     return ""
+            # A restored template must outlast the broken pods that it replaces.
+            for pod in (each for each in pods if old and each.uid not in old):
+                if failure := self.containers.failed_init(pod, attempts=3):
+                    return failure
             waited = time.monotonic() - began
             hopeless = any(each.hopeless for each in pods if each.uid not in old)
             if waited > limit or (hopeless and waited > HOPELESS_AFTER):

@@ -58,6 +58,22 @@ def selector_of(workload: Object) -> str:
     return ",".join(terms)
 
 
+def initial_replicas(workload: Workload, body: Object, release: Sequence[Object]) -> int:
+    """Return the number of pods of an idle workload, after its autoscaler has acted."""
+    written = body["spec"].get("replicas")
+    replicas = 1 if written is None else int(written)
+    for each in release:
+        spec = each["spec"] if each["kind"] == "HorizontalPodAutoscaler" else {}
+        scaled = spec.get("scaleTargetRef") or {}
+        # An autoscaler leaves a workload without replicas alone.
+        if (
+            replicas
+            and Workload(scaled.get("kind", "").lower(), scaled.get("name", "")) == workload
+        ):
+            return int(min(max(replicas, spec.get("minReplicas", 1)), spec["maxReplicas"]))
+    return replicas
+
+
 def is_settled(workload: Object) -> bool:
     """Return whether the controller has replaced all old pods, and all new ones are ready."""
     status, wanted = workload.get("status") or {}, workload["spec"].get("replicas", 1)

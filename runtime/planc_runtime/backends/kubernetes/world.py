@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack, suppress
+from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from planc_runtime.backend_support.data_path import make_folder
 from planc_runtime.backends.kubernetes.api_thread import ApiThread, Connect
 from planc_runtime.backends.kubernetes.commands import PodCommands, RunnerCommand
+from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.deployer import Deployer
 from planc_runtime.backends.kubernetes.disruptions import Disruptions
+from planc_runtime.backends.kubernetes.event_log import write_event_log
 from planc_runtime.backends.kubernetes.faults import PodFaults
 from planc_runtime.backends.kubernetes.image_nodes.factory import ImageNodes
 from planc_runtime.backends.kubernetes.image_nodes.node import ImageNode
@@ -23,17 +27,21 @@ from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.backends.kubernetes.release_node import ReleaseNode, Removals
 from planc_runtime.backends.kubernetes.releases import AttachedCluster, Releases
 from planc_runtime.backends.kubernetes.rollouts import Rollouts
+from planc_runtime.backends.kubernetes.services import find_entrances, service_ports
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import HOST, FaultHandle, HostCommand, Settings
-from planc_runtime.interfaces.external_nodes import HandBack
+from planc_runtime.interfaces.external_nodes import HandBack, OtherLog
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Node, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.interfaces.targets import ClusterTarget, PodChange
+from planc_runtime.kubernetes.agent_container import faults_on
 from planc_runtime.kubernetes.client import Client
+from planc_runtime.kubernetes.errors import ApiError
 from planc_runtime.kubernetes.journal import Journal
+from planc_runtime.kubernetes.resources import EVENTS, SERVICES
 from planc_runtime.kubernetes.settings import RunSettings
 from planc_vocabulary.faults import FAULTS, ON_PORT
 
@@ -62,27 +70,35 @@ class KubernetesWorld:
         self._links = TemporaryDirectory(prefix="planc-addresses-")
         self._thread = ApiThread(connect)
         self._tracker = tracker = PodTracker(client)
+        self._loop = asyncio.get_running_loop()
+        self._began, self._began_at = self._loop.time(), datetime.now(UTC)
+        self._containers = containers = ContainerObserver(
+            client, run, tracker, self._logs, self.now
+        )
+        self._event_log: OtherLog | None = None
         self._removals = Removals()
         self._nodes: dict[str, ReleaseNode | ImageNode] = {}
         self._release_nodes: dict[str, ReleaseNode] = {}
+        self._service_remarks: list[str] = []
+        self._has_started = False
         self._hosts: set[str] = set()
         self._runner_commands: list[RunnerCommand] = []
         journal = Journal(client, run.run_id)
-        self._deployer = deployer = Deployer(client, run, journal)
-        self._releases = releases = Releases(client, run, tracker, deployer)
+        self._deployer = deployer = Deployer(client, run, journal, containers)
+        self._releases = releases = Releases(client, run, tracker, deployer, containers)
         self._images = ImageNodes(settings, run, client, self._thread, tracker, deployer)
         self._faults = PodFaults(client, run, tracker, settings.seed)
         self._disruptions = Disruptions(
-            client, journal, tracker, self._release_nodes, self._removals
+            client, journal, tracker, self._release_nodes, self._removals, containers
         )
-        self._rollouts = Rollouts(client, journal, tracker, releases, deployer, self._removals)
+        self._rollouts = Rollouts(
+            client, journal, tracker, releases, deployer, self._removals, containers
+        )
         self._commands = PodCommands(client, tracker, self._nodes)
         drain = frozenset({"drain"} if run.allow_drain else ())
         self.capabilities = self._faults.capabilities | _OWN_CAPABILITIES | drain
         self.missing = {**self._faults.missing, **({} if drain else {"drain": _NO_DRAIN})}
         NODE_PROGRAMS.set(self._commands.run_for_client)
-        self._loop = asyncio.get_running_loop()
-        self._began = self._loop.time()
 
     def now(self) -> float:
         return self._loop.time() - self._began
@@ -105,7 +121,12 @@ class KubernetesWorld:
 
     @property
     def remarks(self) -> list[str]:
-        return [*self._images.shared.remarks, *self._faults.remarks]
+        parts = (self._containers, self._images.shared, self._faults)
+        return [*self._service_remarks, *(remark for each in parts for remark in each.remarks)]
+
+    @property
+    def other_logs(self) -> list[OtherLog]:
+        return [*self._containers.logs, *filter(None, [self._event_log])]
 
     # --- nodes and hosts
 
@@ -115,9 +136,42 @@ class KubernetesWorld:
             return None
         make_folder(self._logs)
         cluster = await self._releases.attach(target, target.pods)
-        nodes = [await self._release_node(name, cluster) for name in target.nodes]
-        await self._faults.prepare(target.nodes, self._wanted())
-        return nodes
+        return [await self._release_node(name, cluster) for name in target.nodes]
+
+    async def prepare_ready_nodes(self, nodes: Sequence[str]) -> None:
+        """See `PreparesReadyNodes`. A program that is still starting would seem to leave room."""
+        clusters = [each for each in self._releases.clusters if each.target.nodes[0] in nodes]
+        await asyncio.gather(*map(self._open_services, clusters))
+        targets = [each.target for each in clusters]
+        needs = {
+            # The host of a node has the cluster's name as a prefix if its own name is taken.
+            host: _capabilities(
+                faults_on(
+                    each.cluster,
+                    host.removeprefix(f"{each.cluster}-"),
+                    self._settings.faults,
+                    each.fault_targets,
+                )
+            )
+            for each in targets
+            for host in each.nodes
+        }
+        await self._faults.prepare_each(needs)
+        self._has_started = True
+
+    async def _open_services(self, cluster: AttachedCluster) -> None:
+        """Make clients use the Services of a Deployment. The pods of a StatefulSet have roles."""
+        if not all(each and each.kind == "deployment" for each in cluster.workloads):
+            return
+        nodes = [self._release_nodes[name] for name in cluster.target.nodes]
+        pod, ports = nodes[0].pod, nodes[0].placement.ports
+        if pod.address:
+            services = await self._client.list(SERVICES)
+            offered = service_ports(services, pod.body, self._run.namespace)
+            entrances = await find_entrances(cluster.target.cluster, offered, pod.address, ports)
+            self._service_remarks += entrances.remarks
+            for node in nodes:
+                node.placement = replace(node.placement, balancers=entrances.balancers)
 
     async def _release_node(self, name: str, cluster: AttachedCluster) -> ReleaseNode:
         pod = self._tracker[name]
@@ -133,7 +187,13 @@ class KubernetesWorld:
         log, link = self._logs / f"{name}.log", Path(self._links.name, name)
         placement = Placement(name, pod.address, ports, data_directory(pod), log, None, link)
         node = ReleaseNode(
-            placement, self._client, self._thread, self._tracker, self._faults, self._removals
+            placement,
+            self._client,
+            self._thread,
+            self._tracker,
+            self._faults,
+            self._removals,
+            self._containers,
         )
         self._nodes[name] = self._release_nodes[name] = node
         await node.open(adopted=cluster.installation is None)
@@ -150,13 +210,10 @@ class KubernetesWorld:
             )
         node = self._nodes[name] = await self._images.create(name, ports)
         on_links = {each.capability for each in FAULTS.values() if each.category == "link"}
-        await self._faults.prepare([name], self._wanted() & {*on_links, ON_PORT})
+        await self._faults.prepare(
+            [name], _capabilities(self._settings.faults) & {*on_links, ON_PORT}
+        )
         return node
-
-    def _wanted(self) -> frozenset[str]:
-        """Return the capabilities that the scenario's faults use."""
-        kinds = self._settings.faults
-        return frozenset(FAULTS[each].capability if each in FAULTS else each for each in kinds)
 
     async def prepare_containers(self, launches: Mapping[str, Launch], run: ProjectRun) -> None:
         """Probe the images and fill the volumes of nodes; see `PreparesContainers`."""
@@ -251,7 +308,14 @@ class KubernetesWorld:
                     unhealthy += await self._recover(cluster)
         except PlancError as error:
             unhealthy.append(f"its state is unknown: {error.message}")
-        return HandBack(unhealthy, list(self._removals.foreign.values()))
+        sidecars = await self._containers.watch_sidecars() if self._has_started else []
+        await self._containers.flush()
+        with suppress(ApiError):
+            events = await self._client.list(EVENTS)
+            make_folder(self._logs)
+            runner = self._run.runner_pod
+            self._event_log = write_event_log(events, self._began_at, runner, self._logs)
+        return HandBack(unhealthy, list(self._removals.foreign.values()), sidecars)
 
     async def _recover(self, cluster: AttachedCluster) -> list[str]:
         """Undo what outlasts the scenario's faults, and return what keeps the cluster unhealthy."""
@@ -274,6 +338,7 @@ class KubernetesWorld:
             stack.push_async_callback(self._client.close)
             stack.push_async_callback(self._thread.close)
             stack.push_async_callback(self._deployer.remove)
+            stack.push_async_callback(self._containers.close)
             stack.push_async_callback(self._tracker.close)
             for node in self._nodes.values():
                 stack.push_async_callback(node.close)
@@ -282,3 +347,7 @@ class KubernetesWorld:
             stack.push_async_callback(self._faults.close)
             for command in self._runner_commands:
                 stack.push_async_callback(command.kill)
+
+
+def _capabilities(faults: Iterable[str]) -> frozenset[str]:
+    return frozenset(FAULTS[each].capability if each in FAULTS else each for each in faults)

@@ -134,7 +134,7 @@ class CallExecutor:
                 f"{client.name}.{operation} ended {reply.outcome.value}{_failure_details(reply)}"
             )
             if client.over == "sql" and reply.reply_class is ReplyClass.CONNECTION_REFUSED:
-                message += f"; the log of {reply.node} says whether it listens there"
+                message += f"; the log of {reply.node or 'each node'} says whether it listens there"
             raise StepFailed(message, help=suggest_fix(reply.error))
         return reply
 
@@ -321,7 +321,7 @@ class CallExecutor:
         if client.cookies:
             spec = replace(spec, jar=self._jars.setdefault((client, host), CookieJar()))
         rng = self._context.rng("step", client.name)
-        destination = self._client_factory.endpoints(client, nodes)
+        destination = self._client_factory.entrances(client, nodes)
         return connect(spec, destination, clock=self._context.now, rng=rng)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:

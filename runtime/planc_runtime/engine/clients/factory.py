@@ -159,6 +159,18 @@ class ClientFactory:
             raise CannotRun(f"no node has the port {client.port!r} of client {client.name!r}")
         return found
 
+    def entrances(self, client: Client, nodes: Sequence[ClusterNode]) -> list[clients.Endpoint]:
+        """Return the endpoints that users have: the balancers of a whole cluster, or its nodes."""
+        direct, node = self.endpoints(client, nodes), nodes[0]
+        first = direct[0]
+        balancers = node.placement.balancers.get(first.port or 0)
+        # These clients need a particular node.
+        chooses = client.route == "leader" or client.over == "exec"
+        if not balancers or chooses or not self._is_whole_cluster(client, node, nodes):
+            return direct
+        shared = {"data": first.data, "tls": first.tls, **_settings(node)}
+        return [clients.BalancedEndpoint("", e.address, e.port, **shared) for e in balancers]
+
     def _is_whole_cluster(
         self, client: Client, node: ClusterNode, nodes: Sequence[ClusterNode]
     ) -> bool:

@@ -115,7 +115,9 @@ class LoadRunner:
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        where = self.client_factory.endpoints(client, served_by(client, nodes) or nodes)
+        factory = self.client_factory
+        addresses = factory.entrances if workload.nodes is None else factory.endpoints
+        where = addresses(client, served_by(client, nodes) or nodes)
         members = []
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"

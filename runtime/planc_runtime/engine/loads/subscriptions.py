@@ -17,7 +17,7 @@ from planc_runtime.clients.streams import StreamingTransport
 from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.clients.transport import Transport
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
@@ -163,7 +163,8 @@ class SubscriptionRunner:
         spec = self.client_factory.client_spec(client)
         operation = spec.operations[group.operation]
         cluster = workload.on if group.on is None else group.on
-        endpoints = self.client_factory.endpoints_of(client, cluster.name)
+        nodes = self.topology.nodes_of(cluster.name)
+        endpoints = self.client_factory.entrances(client, served_by(client, nodes) or nodes)
         # A parameter selects the stream unless it names the subscriber.
         declared = client.operations[group.operation].meaning.roles
         roles = tuple(each if each in ("client", "other") else "key" for each in declared)

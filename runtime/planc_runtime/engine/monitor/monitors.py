@@ -21,6 +21,7 @@ from planc_runtime.interfaces.backend import (
     TimestampsOutput,
     World,
 )
+from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.results.summary import FaultSummary
 
 
@@ -63,6 +64,9 @@ class Monitors:
         else:
             for node in nodes:
                 self._log_timestamps.record_size(node)
+        for log in self._world.other_logs if isinstance(self._world, HasOtherLogs) else ():
+            for size, time in log.sizes:
+                self._log_timestamps.grew(log.path.name, size, time)
         with writing(self._config.folder):
             write_merged_log(self._config.folder, faults)
 

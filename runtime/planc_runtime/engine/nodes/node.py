@@ -22,7 +22,7 @@ from planc_runtime.engine.nodes.picklable_snapshots import (
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.external_nodes import ExternalNode
+from planc_runtime.interfaces.external_nodes import ExternalNode, HasSidecars
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -211,7 +211,8 @@ class ClusterNode:
         if name == "role" and self.role is None:
             self._raise_if_unresponsive("role")
         if name == "restarts":
-            return self.restarts.total
+            pod = self.node if self.external and isinstance(self.node, HasSidecars) else None
+            return self.restarts.total + (pod.sidecar_restarts if pod else 0)
         return field_of_node(self, name)
 
     def _raise_if_unresponsive(self, field_name: str) -> None:

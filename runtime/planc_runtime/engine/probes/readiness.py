@@ -23,6 +23,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
+from planc_runtime.interfaces.external_nodes import HasSidecars
 from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
@@ -139,8 +140,9 @@ class Readiness:
         elif node.running and _has_stopped_listening(node):
             node.failed_probe = "it has no open port, although it had one before"
             return False
-        node.failed_probe = ""
-        return node.running
+        pod = node.node if node.external and isinstance(node.node, HasSidecars) else None
+        node.failed_probe = await pod.obstacle() if pod and node.running else ""
+        return node.running and not node.failed_probe
 
     def _line(self, node: ClusterNode) -> str:
         """Return the location of the node's service in the plan."""

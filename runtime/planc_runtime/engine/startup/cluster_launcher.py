@@ -24,6 +24,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.interfaces.external_nodes import PreparesReadyNodes
 from planc_runtime.plan.entities import Cluster
 
 
@@ -67,6 +68,8 @@ class ClusterLauncher:
                 for cluster in clusters
             )
             await self.waiter.wait_settled(nodes)
+        if isinstance(world, PreparesReadyNodes):
+            await world.prepare_ready_nodes([node.machine for node in nodes])
         self.topology.ready_at |= dict.fromkeys(depends, world.now())
         for cluster in clusters:
             await self.observer.wait_for_first_status(placed[cluster.name])

@@ -35,6 +35,7 @@ def render_target(
         render_release(cluster, cluster.settings, config, scope),
         tuple(render_template(address, scope) for address in cluster.addresses),
         config.root,
+        config.declaration.fault_targets,
     )
 
 

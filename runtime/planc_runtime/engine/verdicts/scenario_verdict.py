@@ -44,6 +44,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -396,6 +397,9 @@ class ScenarioOutcome:
             )
             for node in self.topology.nodes()
         ]
+        if isinstance(world := self.topology.world, HasOtherLogs):
+            logs = world.other_logs
+            summary.other_logs = [NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs]
 
 
 def _refusal(error: NotSupported) -> str:

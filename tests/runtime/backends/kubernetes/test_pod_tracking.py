@@ -92,7 +92,7 @@ async def started_node(folder: Path, first: Object) -> tuple[ReleaseNode, Remova
     tracker, group = tracking(first)
     placement = Placement("n1", "10.0.0.1", {}, folder, folder / "log", None, folder / "link")
     removals = Removals()
-    node = ReleaseNode(placement, Mock(), Mock(), tracker, AsyncMock(), removals)
+    node = ReleaseNode(placement, Mock(), Mock(), tracker, AsyncMock(), removals, Mock())
     node.copier = AsyncMock()
     await node.open(adopted=False)
     await node.start(Mock())

@@ -68,7 +68,9 @@ def test_a_release_that_reaches_beyond_the_run_creates_nothing(
     client = AsyncMock()
     client.resource_of.side_effect = lambda v, kind: Resource(v, kind, kind != "ClusterRole")
     client.list.return_value = [{"metadata": {"name": "data-db-0"}}]
-    deployer = Deployer(client, RunSettings(namespace="test", run_id="r", image="i"), AsyncMock())
+    deployer = Deployer(
+        client, RunSettings(namespace="test", run_id="r", image="i"), AsyncMock(), AsyncMock()
+    )
     objects = [*manifests.parse(MAP.encode(), ""), {"apiVersion": "v1", **second}]
 
     with pytest.raises(CannotRun, match=message):

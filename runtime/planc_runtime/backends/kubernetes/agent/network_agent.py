@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-import ipaddress
 import socket
 import struct
 import time
-from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.kubernetes.agent.firewall import Firewall
@@ -15,7 +13,7 @@ from planc_runtime.backends.kubernetes.agent.link_end import LinkEndSpec
 from planc_runtime.backends.kubernetes.agent.link_prober import LinkProber
 from planc_runtime.backends.kubernetes.agent.packet_filter import PacketFilter
 from planc_runtime.backends.kubernetes.agent.packet_queue import PacketQueue
-from planc_runtime.backends.kubernetes.agent.session import Agent, serve
+from planc_runtime.backends.kubernetes.agent.session import Agent, read_text, serve
 from planc_runtime.kubernetes.agent_container import LEASE
 from planc_runtime.linux.netns import tcp_reset
 from planc_runtime.linux.netns.rtnetlink import packed_address
@@ -66,10 +64,7 @@ class NetworkAgent(Agent):
         return {
             "counts": {key: dict(end.link.counts) for key, end in self._filter.ends.items()},
             "overrun": self._queue.overrun(),
-            "passed": [
-                (outbound, str(ipaddress.ip_address(address)))
-                for outbound, address in self._filter.passed
-            ],
+            "passed": [(outbound, _text(address)) for outbound, address in self._filter.passed],
         }
 
     def handle_probe(self, destinations: list[list[Any]]) -> None:
@@ -92,17 +87,21 @@ class NetworkAgent(Agent):
         self._expiry = started + self._lease if active else None
 
 
+def _text(address: bytes) -> str:
+    return socket.inet_ntop(socket.AF_INET if len(address) == 4 else socket.AF_INET6, address)
+
+
 def _gateways_and_name_servers() -> set[bytes]:
     """Return addresses that are never a replaced pod. kubelet's probes come from a gateway."""
     found = set()
     with contextlib.suppress(OSError):
-        for route in Path("/proc/net/route").read_text().splitlines()[1:]:
+        for route in read_text("/proc/net/route").splitlines()[1:]:
             found.add(struct.pack("=I", int(route.split()[2], 16)))
     with contextlib.suppress(OSError):
-        for route in Path("/proc/net/ipv6_route").read_text().splitlines():
+        for route in read_text("/proc/net/ipv6_route").splitlines():
             found.add(bytes.fromhex(route.split()[4]))
     with contextlib.suppress(OSError):
-        for words in map(str.split, Path("/etc/resolv.conf").read_text().splitlines()):
+        for words in map(str.split, read_text("/etc/resolv.conf").splitlines()):
             if len(words) > 1 and words[0] == "nameserver":
                 family = socket.AF_INET6 if ":" in words[1] else socket.AF_INET
                 found.add(socket.inet_pton(family, words[1]))

@@ -10,11 +10,11 @@ import contextlib
 import os
 import signal
 import threading
-from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
+from collections.abc import Callable
+from queue import SimpleQueue
 from typing import Any
 
-from planc_runtime.backends.kubernetes.agent.session import Agent, serve
+from planc_runtime.backends.kubernetes.agent.session import Agent, read_text, serve
 from planc_runtime.backends.kubernetes.agent.tracer import (
     Tracer,
     live_threads,
@@ -28,11 +28,39 @@ _START_TIME = 19
 """An index in the result of `stat_of`."""
 
 
+class _Thread:
+    """A thread that runs one call at a time."""
+
+    def __init__(self) -> None:
+        self._calls: SimpleQueue[Callable[[], object] | None] = SimpleQueue()
+        self._results: SimpleQueue[object] = SimpleQueue()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._thread.start()
+
+    def call(self, work: Callable[[], object]) -> Any:
+        self._calls.put(work)
+        if isinstance(result := self._results.get(), Exception):
+            raise result
+        return result
+
+    def end(self) -> None:
+        """Wait until the kernel has removed the thread, which is later than `join` returns."""
+        self._calls.put(None)
+        wait_until(lambda: not os.path.exists(f"/proc/self/task/{self._thread.native_id}"))
+
+    def _run(self) -> None:
+        while (work := self._calls.get()) is not None:
+            try:
+                self._results.put(work())
+            except Exception as error:
+                self._results.put(error)
+
+
 class ProcessAgent(Agent):
     def __init__(self, container_id: str) -> None:
         self._container_id = container_id
         self._tracer = Tracer()
-        self._thread = ThreadPoolExecutor(1)
+        self._thread = _Thread()
         """The tracing thread. Replacing it releases all tracees."""
         self._main = self._find_main()
 
@@ -47,7 +75,7 @@ class ProcessAgent(Agent):
 
     def handle_pause(self) -> dict[str, Any]:
         try:
-            done = self._thread.submit(self._tracer.freeze, self._processes).result()
+            done = self._thread.call(lambda: self._tracer.freeze(self._processes))
         except OSError:
             self._release()
             raise
@@ -71,7 +99,7 @@ class ProcessAgent(Agent):
         if name != "SIGKILL":
             self._release()
         try:
-            return self._thread.submit(self._terminate, signal.Signals[name], grace).result()
+            return dict(self._thread.call(lambda: self._terminate(signal.Signals[name], grace)))
         except OSError:
             self._release()
             raise
@@ -99,17 +127,15 @@ class ProcessAgent(Agent):
         }
 
     def _release(self) -> None:
-        thread = self._thread.submit(threading.get_native_id).result()
-        self._thread.shutdown()
-        wait_until(lambda: not os.path.exists(f"/proc/self/task/{thread}"))
-        self._tracer, self._thread = Tracer(), ThreadPoolExecutor(1)
+        self._thread.end()
+        self._tracer, self._thread = Tracer(), _Thread()
 
     def _processes(self) -> list[int]:
         """Return the live processes of the container, whose id is in the name of its cgroup."""
         found = []
         for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
             with contextlib.suppress(OSError):
-                cgroups = Path(f"/proc/{pid}/cgroup").read_text()
+                cgroups = read_text(f"/proc/{pid}/cgroup")
                 if self._container_id in cgroups and live_threads([pid]):
                     found.append(pid)
         return sorted(found)

@@ -10,7 +10,6 @@ import json
 import os
 import select
 import time
-from pathlib import Path
 from typing import Any
 
 from planc_runtime.kubernetes.agent_container import ACTIVITY_FILE, LEASE
@@ -31,11 +30,16 @@ class Agent:
         """End all faults."""
 
     def handle_heartbeat(self) -> None:
-        with contextlib.suppress(OSError):
-            Path(ACTIVITY_FILE).touch()
+        with contextlib.suppress(OSError), open(ACTIVITY_FILE, "wb") as file:
+            file.write(b"%d\n" % os.getpid())
 
     def handle_exit(self) -> None:
         raise SystemExit
+
+
+def read_text(path: str) -> str:
+    with open(path, "rb") as file:
+        return file.read().decode(errors="replace")
 
 
 def serve(agent: Agent, lease: float = LEASE) -> None:

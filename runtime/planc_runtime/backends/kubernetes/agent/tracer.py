@@ -14,7 +14,8 @@ import signal
 import socket
 import time
 from collections.abc import Callable, Iterable
-from pathlib import Path
+
+from planc_runtime.backends.kubernetes.agent.session import read_text
 
 TIMEOUT = 5.0
 """The seconds within which a thread must stop or exit."""
@@ -30,7 +31,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 def stat_of(pid: int) -> list[str]:
     """Return the fields of /proc/PID/stat from the state on, or an empty state if it is gone."""
     try:
-        return Path(f"/proc/{pid}/stat").read_bytes().rpartition(b") ")[2].decode().split() or [""]
+        return read_text(f"/proc/{pid}/stat").rpartition(") ")[2].split() or [""]
     except OSError:
         return [""]
 
@@ -140,10 +141,10 @@ def shut_down_sockets(pid: int) -> int:
     """
     count, process = 0, os.pidfd_open(pid)
     try:
-        for entry in Path(f"/proc/{pid}/fd").iterdir():
-            if not os.readlink(entry).startswith("socket:"):
+        for entry in os.listdir(f"/proc/{pid}/fd"):
+            if not os.readlink(f"/proc/{pid}/fd/{entry}").startswith("socket:"):
                 continue
-            descriptor = _libc.syscall(_PIDFD_GETFD, process, int(entry.name), 0)
+            descriptor = _libc.syscall(_PIDFD_GETFD, process, int(entry), 0)
             if descriptor < 0:
                 raise _last_error("pidfd_getfd")
             with socket.socket(fileno=descriptor) as copy, contextlib.suppress(OSError):

@@ -6,6 +6,7 @@ A pod keeps its ephemeral containers for life, so a running one is reused, even 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Collection
 
 from planc_runtime.backends.kubernetes.faults.agent_session import COMMAND, AgentError, AgentSession
 from planc_runtime.backends.kubernetes.pod_state import PodState, container_status
@@ -13,6 +14,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes.agent_container import Kind, agent_container
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.errors import Conflict, Forbidden, NotFound
+from planc_runtime.kubernetes.memory_headroom import require_headroom
 from planc_runtime.kubernetes.resources import PODS, Object
 from planc_runtime.kubernetes.settings import RunSettings
 
@@ -31,10 +33,23 @@ class AgentContainers:
     def __init__(self, client: Client, settings: RunSettings) -> None:
         self._client = client
         self._settings = settings
+        self.admitted: dict[str, set[Kind]] = {}
+        """The kinds of agent for which each pod had room, by its UID."""
+
+    async def admit(self, pod: PodState, kinds: Collection[Kind]) -> None:
+        """Raise CannotRun unless a pod has the memory for these agents, beside its others.
+
+        A replacement gets its network agent before it runs, when nothing can be measured yet.
+        """
+        known = self.admitted.get(pod.uid, set())
+        if pod.running and not known.issuperset(kinds):
+            await require_headroom(self._client, pod.body, known.union(kinds))
+        self.admitted.setdefault(pod.uid, set()).update(kinds)
 
     async def connect(self, pod: PodState, kind: Kind, *arguments: object) -> AgentSession:
         """Start an agent in a pod. Raises CannotRun."""
         self._check_host_access(pod)
+        await self.admit(pod, [kind])
         description = f"the {kind} agent in pod {pod.pod}"
         failed: set[str] = set()
         try:

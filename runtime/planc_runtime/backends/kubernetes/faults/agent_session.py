@@ -48,11 +48,13 @@ data = b""
 while not data.endswith(b"\\n"):
     data += select.select([0], [], [], {LEASE})[0] and os.read(0, 1 << 20) or sys.exit(1)
 sources, arguments = json.loads(data)
-for name, source in sources:
+del data
+while sources:
+    name, source = sources.pop(0)
     module = sys.modules[name] = types.ModuleType(name)
     package, _, child = name.rpartition(".")
     setattr(sys.modules.setdefault(package, types.ModuleType(package)), child, module)
-    exec(compile(source, name, "exec"), vars(module))
+    exec(compile(source, name, "exec", optimize=2), vars(module))
 print('{{"result": null}}', flush=True)
 module.main(*arguments)
 """

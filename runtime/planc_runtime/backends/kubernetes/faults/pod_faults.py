@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Collection, Iterable
+from collections.abc import Awaitable, Collection, Iterable, Mapping
 
 from planc_runtime.backend_support.pause_handle import PausableNode
 from planc_runtime.backends.kubernetes.faults.agent_containers import AgentContainers
@@ -13,6 +13,7 @@ from planc_runtime.backends.kubernetes.faults.link_faults import LinkFaults
 from planc_runtime.backends.kubernetes.faults.network_agents import NetworkAgents
 from planc_runtime.backends.kubernetes.faults.observer_sockets import marked_observer_sockets
 from planc_runtime.backends.kubernetes.faults.process_faults import ProcessFaults
+from planc_runtime.backends.kubernetes.pod_state import PodState
 from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import FaultHandle
@@ -39,13 +40,16 @@ class PodFaults:
     def __init__(
         self, client: Client, settings: RunSettings, tracker: PodTracker, seed: int
     ) -> None:
-        containers = AgentContainers(client, settings)
+        self._tracker = tracker
+        self._containers = containers = AgentContainers(client, settings)
         self._tasks = BackgroundTasks()
         self._processes = ProcessFaults(containers, tracker, self._tasks)
         self._network = NetworkAgents(
             containers, tracker, self._tasks, settings.runner_address, seed
         )
         self._links = LinkFaults(self._network, tracker)
+        self._out_of_memory: dict[str, None] = {}
+        tracker.subscribe(self._on_change)
         self._patches = contextlib.ExitStack()
         self._patches.enter_context(marked_observer_sockets())
 
@@ -58,15 +62,27 @@ class PodFaults:
     def remarks(self) -> list[str]:
         """See `HasRemarks`. A cluster's `links` are never healed, so no evidence has their gaps."""
         gaps = dict.fromkeys(gap for fault in self._network.faults for gap in fault.gaps)
-        return [f"the declared link conditions had a gap, because {gap}" for gap in gaps]
+        found = [f"the declared link conditions had a gap, because {gap}" for gap in gaps]
+        return [*found, *self._out_of_memory]
+
+    def _on_change(self, node: str, old: PodState, new: PodState) -> None:
+        killed = new.termination(old.container_id).get("reason") == "OOMKilled"
+        if killed and old.running and self._containers.admitted.get(old.uid):
+            remark = f"{node} ran out of memory while planc's agents shared the limit of its pod"
+            self._out_of_memory[remark] = None
+
+    async def prepare_each(self, needs: Mapping[str, Collection[str]]) -> None:
+        """Start the agents for the capabilities of each node, but only if all pods have room."""
+        await _all(
+            self._containers.admit(self._tracker[node], agent_kinds(capabilities))
+            for node, capabilities in needs.items()
+        )
+        await _all(self.prepare([node], capabilities) for node, capabilities in needs.items())
 
     async def prepare(self, nodes: Iterable[str], capabilities: Collection[str]) -> None:
         """Start the agents that some kinds of fault need, so that the faults begin on time."""
         prepare = {"process": self._processes.prepare, "network": self._network.prepare}
-        starts = [prepare[kind](node) for node in nodes for kind in agent_kinds(capabilities)]
-        for result in await asyncio.gather(*starts, return_exceptions=True):
-            if result is not None:
-                raise result
+        await _all(prepare[kind](node) for node in nodes for kind in agent_kinds(capabilities))
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         return await self._links.impair(pairs, _supported(rule), None)
@@ -101,6 +117,13 @@ class PodFaults:
         self._patches.close()
         await self._tasks.close()
         await asyncio.gather(self._processes.close(), self._network.close())
+
+
+async def _all(work: Iterable[Awaitable[None]]) -> None:
+    """Wait until all of the work has ended, and raise its first error."""
+    for result in await asyncio.gather(*work, return_exceptions=True):
+        if result is not None:
+            raise result
 
 
 def _supported(rule: LinkRule) -> LinkRule:
