@@ -7,8 +7,8 @@ import pytest
 from support.kubernetes import KubernetesCluster, require_cluster
 from support.kubernetes_runs import load_runner_image
 
-collect_ignore = ["world_project"]
-"""Its plans are inputs of the tests, which run them on the cluster."""
+collect_ignore = ["service_project", "world_project"]
+"""Their plans are inputs of the tests, which run them on the cluster."""
 
 
 @pytest.fixture(scope="session")
