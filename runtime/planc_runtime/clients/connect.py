@@ -14,6 +14,7 @@ from typing import cast
 
 from planc_runtime.clients.balanced_routing import balanced_connection
 from planc_runtime.clients.flow_connection import FlowConnection
+from planc_runtime.clients.homing import Homing
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.routing import RoutedConnection
 from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
@@ -33,6 +34,7 @@ def connect(
     clock: Callable[[], float],
     rng: random.Random,
     start: int = 0,
+    homing: Homing | None = None,
 ) -> Connection:
     """Return a connection for one logical client. Nothing is sent before its first operation.
 
@@ -41,7 +43,10 @@ def connect(
     transport = transport_of(spec)
     balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
     route = balanced_connection if balanced else RoutedConnection
-    connection: Connection = route(spec, endpoints, transport, clock=clock, rng=rng, start=start)
+    routed = route(spec, endpoints, transport, clock=clock, rng=rng, start=start)
+    if homing is not None:
+        homing.attach(routed)
+    connection: Connection = routed
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):

@@ -34,14 +34,17 @@ class ExternalNode(Node, Protocol):
 
 
 @runtime_checkable
-class HasSidecars(Protocol):
-    """An external node whose program shares a pod with others, which can keep it from serving."""
+class PodNode(Protocol):
+    """An external node in a pod, where sidecars and readiness decide whether it serves."""
 
     @property
     def sidecar_restarts(self) -> int: ...
 
     async def obstacle(self) -> str:
         """Return why users cannot reach the program although it passes its probe, or nothing."""
+
+    def unfinished_replacement(self, began: float, end: float) -> str:
+        """Return a clause on what was left at `end` of replacing the pod that it had at `began`."""
 
 
 @runtime_checkable

@@ -34,7 +34,9 @@ STABLE = 10.0
 WATCH_LIMIT = 90.0
 """Seconds after a scenario for which a sidecar that has exited is watched."""
 _PUBLISH_DELAY = 3.0
-"""Seconds until other pods can reach a ready pod through its Service."""
+"""Seconds until other pods can surely reach a ready pod through its Service."""
+_JOIN_DELAY = 1.0
+"""Seconds until a Service usually sends connections to a ready pod."""
 _FLUSH_TIMEOUT = 10.0
 _TAIL_LINES, _TAIL_BYTES = 15, 1 << 14
 _POLL = 0.25
@@ -81,9 +83,15 @@ class _Container:
 class _Pod:
     state: PodState
     containers: dict[str, _Container] = field(default_factory=dict)
-    ready_at: float | None = None
+    scheduled_at: float = math.inf
+    ready_at: float = math.inf
+    gone_at: float = math.inf
     node: str = ""
-    gone: bool = False
+    node_since: float = math.inf
+
+    @property
+    def gone(self) -> bool:
+        return self.gone_at < math.inf
 
     def state_of(self, container: str) -> PodState:
         return PodState() if self.gone else PodState.of(self.state.body, container)
@@ -123,12 +131,13 @@ class ContainerObserver:
         if (pod := self._pods.get(state.uid)) is None:
             pod = self._pods[state.uid] = self._new_pod(state)
         # Two watches may report one pod, and one of them may lag behind.
-        pod.state, pod.gone = state, pod.gone or deleted
+        pod.state, now = state, self._now()
+        pod.scheduled_at = min(pod.scheduled_at, now if state.host else math.inf)
+        pod.gone_at = min(pod.gone_at, now if deleted else math.inf)
         for status in container_statuses(body):
             if container := pod.containers.get(status["name"]):
                 self._record(pod, container, status)
-        if pod.ready_at is None and (state.ready or state.finished):
-            pod.ready_at = self._now()
+        pod.ready_at = min(pod.ready_at, now if state.ready or state.finished else math.inf)
 
     def _new_pod(self, state: PodState) -> _Pod:
         pod, spec = _Pod(state), state.body["spec"]
@@ -169,7 +178,7 @@ class ContainerObserver:
         for identity, ended in _terminations(status).items():
             expected = not pod.state.live or not (container.lasting or ended["exitCode"])
             if identity not in container.seen and not expected:
-                reason, starting = ended.get("reason", ""), pod.ready_at is None
+                reason, starting = ended.get("reason", ""), pod.ready_at == math.inf
                 container.exits.append(
                     _Exit(now, _lifetime(ended), ended["exitCode"], reason, starting)
                 )
@@ -178,7 +187,7 @@ class ContainerObserver:
     def _on_node(self, node: str, _: PodState, new: PodState) -> None:
         if (pod := self._pods.get(new.uid)) is None:
             return
-        pod.node = node
+        pod.node, pod.node_since = node, min(pod.node_since, self._now())
         if (own := pod.containers.pop(new.container, None)) and own.copying:
             own.copying.cancel()
             if own.exits:
@@ -226,7 +235,7 @@ class ContainerObserver:
             sibling = controller_of(other.state.body) == controller_of(state.body)
             if sibling or other.gone or other.state.terminating or other.state.hopeless:
                 continue
-            if other.ready_at is not None:
+            if other.ready_at < math.inf:
                 times.append(other.ready_at + _PUBLISH_DELAY)
             elif not any(each.exits and not each.lasting for each in other.containers.values()):
                 times.append(math.inf)
@@ -252,6 +261,20 @@ class ContainerObserver:
         return ""
 
     # --- results
+
+    def unfinished_replacement(self, node: str, began: float, end: float) -> str:
+        """See `PodNode`."""
+        own = sorted((e for e in self._pods.values() if e.node == node), key=lambda e: e.node_since)
+        old = [each for each in own if each.node_since <= began][-1]
+        if old.state.live and not old.gone:
+            return ""  # A disruption budget has protected it from a drain.
+        if old.gone_at > end:
+            return f"before the old pod of {node} had ended"
+        # A drain may leave the new pod without a place until it is healed.
+        new = next((each for each in own if each.node_since > began), None)
+        if new and new.scheduled_at <= end < new.ready_at + _JOIN_DELAY:
+            return f"before the new pod of {node} was in its Service"
+        return ""
 
     def sidecar_exits(self, node: str) -> int:
         """Return how often the sidecars of a node's pods have exited after their start-up."""

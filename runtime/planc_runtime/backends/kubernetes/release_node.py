@@ -46,7 +46,7 @@ class Removals:
 
 
 class ReleaseNode:
-    """See `ExternalNode` and `HasSidecars`."""
+    """See `ExternalNode` and `PodNode`."""
 
     def __init__(
         self,
@@ -106,8 +106,11 @@ class ReleaseNode:
     def sidecar_restarts(self) -> int:
         return self._containers.sidecar_exits(self._name)
 
+    def unfinished_replacement(self, began: float, end: float) -> str:
+        return self._containers.unfinished_replacement(self._name, began, end)
+
     async def obstacle(self) -> str:
-        """See `HasSidecars`. kubelet probes less often than planc, so it gets time to agree."""
+        """See `PodNode`. kubelet probes less often than planc, so it gets time to agree."""
         if self.placement.balancers and not self._has_stopped_sidecar():
             probe = self.pod.container_spec.get("readinessProbe") or {}
             periods = probe.get("periodSeconds", 10) * probe.get("successThreshold", 1)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import traceback
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -26,6 +26,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
@@ -267,7 +268,7 @@ class ScenarioOutcome:
     inconclusive: InconclusiveReasons
     second_logins: SecondLogins
 
-    def conclude(self) -> None:
+    def conclude(self, unreached: Sequence[Reason] = ()) -> None:
         """Determine the verdict. Failed outranks inconclusive, which outranks passed."""
         summary = self.recorder.summary
         interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
@@ -293,7 +294,9 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        reasons = list({str(each): each for each in self.inconclusive.reasons()}.values())
+        cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
+        found = (*self.inconclusive.reasons(), *unreached, *cut_short)
+        reasons = list({str(each): each for each in found}.values())
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
             summary.verdict = ScenarioVerdict.FAILED
