@@ -48,7 +48,16 @@ def test_a_hunt_runs_its_schedules_in_one_runner_pod(
             story.run_block(block)
     namespace = f"test-{os.urandom(4).hex()}"
 
-    outcome = run_planc(cluster, runner_image, namespace, tmp_path, "hunt", "--runs=2", "--seed=1")
+    outcome = run_planc(
+        cluster,
+        runner_image,
+        namespace,
+        tmp_path,
+        "hunt",
+        "plans/store.plan",
+        "--runs=2",
+        "--seed=1",
+    )
 
     assert outcome.status == 0, outcome.output
     assert outcome.output.count("the runner pod is in") == 1
