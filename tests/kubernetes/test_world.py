@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -76,6 +77,32 @@ def test_a_planted_bug_reaches_the_pods_literally(planc: Planc) -> None:
     [(summary, folder)] = outcome.scenarios.values()
     assert summary.verdict.value == "failed", outcome.output
     assert '"$HOME web-' in (folder / "events.jsonl").read_text()
+
+
+def test_a_release_with_services_sidecars_and_a_migration(planc: Planc) -> None:
+    outcome = planc("run", "plans/parts.plan")
+
+    assert outcome.verdicts == {
+        "agents fit, and join only their pods": "passed",
+        "a sidecar keeps exiting": "failed",
+        "the load ends before the replacement": "inconclusive",
+    }, outcome.output
+    summary, folder = outcome.scenarios["agents fit, and join only their pods"]
+    assert set(summary.remarks) == {
+        "clients reach the port `http` of app at port 80 of the Service app",
+        "clients reach the port `http` of database at port 8080 of the Service db",
+    }
+    history = map(json.loads, (folder / "history.jsonl").read_text().splitlines())
+    assert {each.get("node") or None for each in history} == {None, "app1", "app2"}
+    logs = {e.name.rpartition("/")[2]: (folder / e.log).read_text() for e in summary.other_logs}
+    assert (logs["proxy"], logs["migrate"][-9:]) == ("proxying\n", "migrated\n")
+    assert "Warning BackOff" in logs["Kubernetes events"]
+    assert len(set(re.findall(r"pod/(\S+): .*planc-process", logs["Kubernetes events"]))) == 1
+    assert "proxying" in (outcome.reports / "parts" / "index.html").read_text()
+    assert (
+        "container proxy of app1 exited" in outcome.scenarios["a sidecar keeps exiting"][0].because
+    )
+    assert "the load ended during" in outcome.output
 
 
 def test_a_drained_node_is_uncordoned(planc: Planc, cluster: KubernetesCluster) -> None:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import json
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
 
 from planc.cli.main import main
+from planc.runner.kubernetes import runner_pod
 from planc_runtime.kubernetes import resources as r
 from planc_runtime.kubernetes.client import Client, ExecResult
 from planc_runtime.kubernetes.credentials import Credentials
@@ -58,6 +60,8 @@ class Project:
         self._folder, self._monkeypatch, self._capsys = folder, monkeypatch, capsys
         (folder / "planc.yaml").write_text("")
         monkeypatch.chdir(folder)
+        # The command runs beside the server, in a thread that cannot handle signals.
+        monkeypatch.setattr(runner_pod, "on_stop_signal", lambda _: nullcontext())
 
     async def run(self, server: FakeKubernetes, fault: str, *options: str, more=(), replicas=2):
         async def from_context(*_):

@@ -52,6 +52,10 @@ class _Exit:
     in_startup: bool
     """True if its pod had never been ready."""
 
+    @property
+    def began(self) -> float:
+        return self.at - self.lifetime
+
     def __str__(self) -> str:
         return f"exit code {self.code}" + " (out of memory)" * (self.reason == "OOMKilled")
 
@@ -85,6 +89,8 @@ class _Pod:
     containers: dict[str, _Container] = field(default_factory=dict)
     scheduled_at: float = math.inf
     ready_at: float = math.inf
+    """The time at which it was first ready."""
+    ready_since: float = math.inf
     gone_at: float = math.inf
     node: str = ""
     node_since: float = math.inf
@@ -137,7 +143,8 @@ class ContainerObserver:
         for status in container_statuses(body):
             if container := pod.containers.get(status["name"]):
                 self._record(pod, container, status)
-        pod.ready_at = min(pod.ready_at, now if state.ready or state.finished else math.inf)
+        pod.ready_since = min(pod.ready_since, now) if state.ready or state.finished else math.inf
+        pod.ready_at = min(pod.ready_at, pod.ready_since)
 
     def _new_pod(self, state: PodState) -> _Pod:
         pod, spec = _Pod(state), state.body["spec"]
@@ -212,8 +219,8 @@ class ContainerObserver:
         """
         pod = self._pods.get(state.uid)
         for container in self._failing_inits(pod) if pod else ():
-            last = container.exits[-1]
-            if len(container.exits) >= attempts and last.at - last.lifetime >= self._quiet(state):
+            last, quiet = container.exits[-1], self._quiet(state)
+            if sum(each.began >= quiet for each in container.exits) >= attempts:
                 return (
                     f"the init container {container.name} of pod {state.pod} failed "
                     f"{len(container.exits)} times, last with {last}"
@@ -229,16 +236,16 @@ class ContainerObserver:
         return [each for each in pod.containers.values() if each.name in waiting and each.exits]
 
     def _quiet(self, state: PodState) -> float:
-        """Return the time since which no pod of another workload has been starting."""
+        """Return the time since which the pods of all other workloads have been ready."""
         times = [math.inf if self._installing else self._installed_at]
         for other in self._pods.values():
             sibling = controller_of(other.state.body) == controller_of(state.body)
             if sibling or other.gone or other.state.terminating or other.state.hopeless:
                 continue
-            if other.ready_at < math.inf:
-                times.append(other.ready_at + _PUBLISH_DELAY)
-            elif not any(each.exits and not each.lasting for each in other.containers.values()):
-                times.append(math.inf)
+            # A pod whose own init container has failed is not worth waiting for.
+            failing = any(each.exits and not each.lasting for each in other.containers.values())
+            if other.ready_since < math.inf or not failing:
+                times.append(other.ready_since + _PUBLISH_DELAY)
         return max(times)
 
     def last_output(self, state: PodState) -> str:
@@ -308,7 +315,7 @@ class ContainerObserver:
         last = container.exits[-1]
         if pod.gone or not pod.state.live:
             return False
-        if last.at - last.lifetime >= healed:
+        if last.began >= max(healed, self._quiet(pod.state)):
             return True
         uptime = self._now() - container.running_since[1]
         stable = _is_up(pod, container) and uptime >= max(

@@ -178,8 +178,8 @@ class Releases:
 
         def complete() -> bool:
             count = len(cluster.group.live())
-            enough = count == wanted or (count > wanted and cluster.pods.kind != "selector")
-            return enough and not unusable()
+            may_scale = not adopted and cluster.pods.kind != "selector"
+            return (count >= wanted if may_scale else count == wanted) and not unusable()
 
         while not complete():
             waited, count = time.monotonic() - began, len(cluster.group.live())

@@ -143,7 +143,9 @@ async def find_entrances(
     cluster: str, offered: Sequence[ServicePort], address: str, ports: Mapping[str, int]
 ) -> Entrances:
     """Choose a cluster's Services, and wait until they lead to the ready pod at an address."""
-    targets = list(dict.fromkeys(each.target for each in offered))
+    # A program may log a connection without a request, so only candidates get one.
+    candidates = choose(offered, ports, {each.target for each in offered}).values()
+    targets = list({each.target for found in candidates for each in found})
     accepted = await asyncio.gather(*(_accepts(address, each) for each in targets))
     closed = {target for target, is_open in zip(targets, accepted, strict=True) if not is_open}
     chosen = choose(offered, ports, closed)

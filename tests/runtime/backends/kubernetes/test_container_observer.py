@@ -92,8 +92,8 @@ async def test_an_init_container_may_fail_while_its_database_starts(scene: Scene
     scene.at(0, pod("db-0", ready=False))
     assert [fails(1, 1), fails(2, 2)] == ["", ""]
     scene.at(10, pod("db-0"))
-    assert fails(11, 3) == ""
-    assert "the init container migrate of pod web-1 failed 4 times" in fails(31, 4)
+    assert [fails(11, 3), fails(31, 4)] == ["", ""]
+    assert "the init container migrate of pod web-1 failed 5 times" in fails(71, 5)
     await scene.observer.flush()
     assert "output of web-1/migrate" in scene.observer.last_output(scene.group.pods["web-1"])
 
