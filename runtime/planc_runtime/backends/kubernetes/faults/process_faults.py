@@ -83,7 +83,9 @@ class ProcessFaults:
     async def release(self, node: str) -> None:
         """Let the container of a node that is held down exit, so that kubelet restarts it."""
         if self.is_down(node):
-            await self._agents.pop(node).session.close()
+            agent = self._agents.pop(node)
+            agent.holds_down = False
+            await agent.session.close()
 
     async def pause(self, node: PausableNode) -> FaultHandle:
         name = node.placement.name
@@ -147,7 +149,8 @@ class ProcessFaults:
     async def _watch_hold(self, node: str, agent: _Agent) -> None:
         """Report a node that kubelet restarts before the scenario allows it."""
         await agent.session.wait_ended()
-        if self._agents.get(node) is agent and await self._containers.is_current(agent.pod):
+        # The agent of the restarted container may already have taken this one's place.
+        if agent.holds_down and await self._containers.is_current(agent.pod):
             self.broken = self.broken or f"{node} did not stay down: {agent.session.end_reason}"
 
     def _on_change(self, node: str, old: PodState, new: PodState) -> None:
