@@ -72,6 +72,7 @@ from planc_runtime.plan.builtin_functions import (
     unique_key,
     upper,
     url,
+    without,
 )
 from planc_runtime.plan.call_conditions import answers, fails, succeeds, times_out
 from planc_runtime.plan.compose_reference import compose
@@ -128,6 +129,7 @@ from planc_runtime.plan.declaration_builders import (
 from planc_runtime.plan.declaration_builders import stop as _how_to_stop
 from planc_runtime.plan.dialogues import dialogue_step
 from planc_runtime.plan.entities import Cluster, Plan, Stop
+from planc_runtime.plan.environment_variables import env
 from planc_runtime.plan.expectations import (
     after_heal,
     before_faults,
@@ -155,6 +157,7 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Expr, let, var
 from planc_runtime.plan.fault_builders import (
+    at_step,
     bridge,
     corrupt,
     corrupt_messages,
@@ -295,6 +298,7 @@ __all__ = [
     "any_",
     "any_of",
     "appears",
+    "at_step",
     "availability",
     "availability_over_time",
     "base64",
@@ -339,6 +343,7 @@ __all__ = [
     "each",
     "either",
     "endpoint",
+    "env",
     "equivocate",
     "error_rate",
     "every_illegal_transition_is_refused",
@@ -520,6 +525,7 @@ __all__ = [
     "version",
     "weight",
     "when",
+    "without",
     "workload",
     "zone",
 ]

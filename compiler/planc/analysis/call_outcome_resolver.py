@@ -53,13 +53,15 @@ def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
     names: tuple[str, ...] = ()
     match resolved:
         case m.HttpCall():
-            names, types = (*HTTP_RESULT, "code"), HTTP_TYPES
+            names, types = (*HTTP_RESULT, "code", "error"), HTTP_TYPES
         case m.ExecCall():
             names, types = EXEC_RESULT, EXEC_TYPES
         case m.ClientCall():
             client = calls.resolver.names.model(resolved.client.key)
             protocol_fields = (
-                get_protocol(client.over).answer if isinstance(client, m.Client) else ()
+                get_protocol(client.over, client.program).answer
+                if isinstance(client, m.Client)
+                else ()
             )
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *protocol_fields)

@@ -150,6 +150,15 @@ class Actions:
     # --- faults -----------------------------------------------------------------------------------
 
     def inject(self, node: m.FaultInjection) -> Call:
+        if (step := node.trigger) is not None:
+            words = (Argument(Constant(each)) for each in (step.moment, step.verb))
+            return planc(
+                "at_step",
+                Argument(self.inject(node.changed(trigger=None))),
+                *words,
+                Argument(self.exprs.lower(step.label)),
+                *self.exprs.options(by=step.subject, to=step.peer, occurrence=step.occurrence),
+            )
         if node.port is not None:
             return planc("on_port", Constant(node.port), self.inject(node.changed(port=None)))
         arguments = self.fault_arguments(node)
@@ -159,11 +168,13 @@ class Actions:
 
     def fault_arguments(self, node: m.FaultInjection) -> list[Argument]:
         found: list[Argument] = []
-        if node.pattern is not None:
+        is_option = node.name == "lose_unsynced"
+        if node.pattern is not None and not is_option:
             found += [Argument(self.exprs.lower(node.pattern))]
         if node.links is not None:
             found += [Argument(self.links(node.links))]
         found += [Argument(self.exprs.lower(target)) for target in node.targets]
+        found += self.exprs.options(pattern=node.pattern) if is_option else []
         if node.amount is not None:
             found += self.amount(node)
         if node.version is not None:

@@ -14,6 +14,8 @@ from planc.hunt.stats import HuntStats
 from planc.hunt.trial import InvalidTrialError, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _MAX_FINDINGS_PER_CHECK = 5
 
@@ -83,6 +85,13 @@ class Triage:
     def _examine(self, failure: _Failure) -> Iterator[Finding]:
         trial, result = failure.trial, failure.result
         causes, families = self._causes[trial.base.services], families_of(trial, result)
+        # A run of a triggered finding ends at its first violation, so its consequences are unknown.
+        triggered = [each for each in causes if each.is_triggered]
+        if any(each.explains(e, families) for each in triggered for e in result.violations):
+            self._count_duplicate(failure)
+            if rest := without_triggers(trial, [e for e in triggered if e.families <= families]):
+                self._run_remainder(rest, result.seconds)
+            return
         explaining: list[Cause] = []
         is_duplicate = True
         for violation in result.violations:
@@ -119,7 +128,9 @@ class Triage:
         families = families_of(finding.trial, finding.result) if finding.is_shrunk else frozenset()
         consequences = frozenset(each.key for each in finding.result.violations)
         for each in {violation, finding.violation}:
-            cause = Cause(finding.plan.path, each, families, consequences)
+            cause = Cause(
+                finding.plan.path, each, families, consequences, finding.trial.is_at_points
+            )
             known = self._causes[failure.trial.base.services]
             if not any(e.path == cause.path and e.explains(each, families) for e in known):
                 known.append(cause)
@@ -145,13 +156,15 @@ class Triage:
                 self._stats.known_findings[plan.path] = found.text
                 # The saved plan has only one check, so it cannot show which others fail with it.
                 others = frozenset(each.key for each in failure.result.violations)
-                yield Cause(plan.path, found, families_in(tree), others)
+                triggered = tuple(e for e in walk(tree) if isinstance(e, n.Fault) and e.trigger)
+                families = families_in(triggered or tree)
+                yield Cause(plan.path, found, families, others, bool(triggered))
 
     def _needs_own_faults(self, trial: Trial, violation: TrialViolation) -> bool:
         """Return whether an inferred check fails without the scenario's own faults, and drop it."""
         if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
             return False
-        control = replace(trial, schedule=trial.operator_actions, planted_bug=None)
+        control = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
         if self._confirmer.run(control, None).reproduced(violation) is None:
             return False
         reason = "it fails without any fault, so it seems to depend on the scenario's own faults"

@@ -20,6 +20,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc_runtime.results.events import Event, StatusEvent, read_events
+from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
@@ -29,10 +30,12 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
 )
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.rolled_back import RolledBack
 
 ViolationKey = n.Node | str
 NOT_STARTED = "not started"
 """The verdict of a run that the executor declined, because the hunt is ending."""
+UNFINISHED = ("interrupted", NOT_STARTED)
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
 _TIME_RESOLUTION = 1e-4
@@ -42,6 +45,7 @@ _IDLE_FAULTS = frozenset(
 """The reasons that only say that a generated fault has missed."""
 _LACK_OF_LOAD = frozenset(
     {ResultKind.VACUOUS, ResultKind.WORKLOAD_IDLE, ResultKind.WORKLOAD_UNANSWERED}
+    | {ResultKind.WORKLOAD_REJECTED}
 )
 """The results that a repetition with more load may replace without hiding a defect."""
 
@@ -94,6 +98,18 @@ class TrialResult:
     """Whether the runtime has found that a busy host may explain the result."""
     unsupported_fault: str = ""
     """The kind of fault because of which the backend has skipped the run."""
+    has_missed_fault: bool = False
+    """Whether a fault was not injected, as when the step of its trigger did not come."""
+    rolled_back: tuple[RolledBack, ...] = ()
+    """The changes that the power cuts of a failed trial undid."""
+    fault_count: int = 0
+    """The number of faults that the run has reached."""
+    doubts: tuple[str, ...] = ()
+    """What would keep even a run whose checks have all held from passing."""
+    folder: Path | None = field(default=None, compare=False)
+    """The run's logs and history. The next run of the same worker replaces them."""
+    exploration: Exploration | None = field(default=None, compare=False)
+    """What a run that explores failure points has added to those of its trial."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -123,7 +139,8 @@ def read_trial_result(
         # A step such as a call has failed, so the checks after it were not evaluated.
         verdict = "inconclusive"
     elif verdict == "inconclusive" and only_idle_faults and _was_tested(summary):
-        verdict = "passed"
+        # A triggered fault is the whole point of its trial.
+        verdict = "passed" if trial.script is None else verdict
     reason = outcome.because
     if verdict == "inconclusive" and undecided:
         # The runtime would lead with the faults that were idle.
@@ -145,6 +162,14 @@ def read_trial_result(
         is_vacuous=bool(undecided) and kinds <= _LACK_OF_LOAD,
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
+        folder=folder,
+        rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
+        fault_count=len(summary.faults),
+        doubts=(
+            *(f"`{each.text}`: {each.measured}" for each in undecided),
+            *(each.text for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
+        ),
+        has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons),
     )
 
 
@@ -161,7 +186,10 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
         if violations:
             timeline = _timeline(summary, list(read_events(path.parent)))
             excess = _excess_down(trial, summary.faults)
-            return TrialResult("failed", violations, timeline=timeline, excess_down=excess)
+            count = len(summary.faults)
+            return TrialResult(
+                "failed", violations, timeline=timeline, excess_down=excess, fault_count=count
+            )
     return TrialResult("interrupted")
 
 
@@ -192,9 +220,7 @@ def _violations(
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
             measured = f"{'; '.join(each.evidence[:2])} ({measured})"
-        evidence = tuple(
-            map(_printable, each.evidence if each.kind is ResultKind.RUNAWAY else each.log_lines)
-        )
+        evidence = tuple(map(_printable, _quoted_lines(each)))
         text = " ".join((text or _subject(each)).split())
         violations.append(
             TrialViolation(
@@ -208,6 +234,13 @@ def _violations(
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
+
+
+def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
+    if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
+        # The first line names a log that the hunt does not keep.
+        return ["the node's log ends with:", *failed.evidence[1:]]
+    return failed.evidence if failed.kind is ResultKind.RUNAWAY else failed.log_lines
 
 
 def _printable(text: str) -> str:

@@ -54,10 +54,10 @@ def _uses(
     for fault in faults:
         if fault.capability in _FILE_FAULTS:
             yield "disk", fault.span
-        if fault.capability in _FILTERED_FAULTS:
+        if fault.capability in _FILTERED_FAULTS or fault.trigger is not None:
             yield "privileges", fault.span
     for part in parts:
-        if isinstance(part, m.Client) and part.over == "exec":
+        if isinstance(part, m.Client) and part.over == "exec" and part.program is None:
             yield "exec-client", part.span
         elif isinstance(part, m.ExecCall) and part.on is not None:
             yield "programs", part.span

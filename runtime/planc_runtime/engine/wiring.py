@@ -6,6 +6,7 @@ Each component receives the components that it uses, and none receives a contain
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
 from random import SystemRandom
 
@@ -17,6 +18,7 @@ from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
+from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
@@ -87,8 +89,10 @@ from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -118,6 +122,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     status_probe = StatusProbe(context, user_code, commands)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
+    exits.on_violation = partial(recorder.check_failed, config.declaration.location)
     supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)
@@ -144,7 +149,10 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
     controls = Controller(run, config.options.control, survey=config.options.survey)
     certificates = Certificates(config, topology)
-    client_factory = ClientFactory(topology, context, user_code, controls, certificates)
+    logins = SecondLogins(oplog, phases, faults)
+    client_factory = ClientFactory(
+        topology, context, user_code, controls, certificates, config, logins
+    )
     absent_keys = AbsentKeys(oplog, phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, recorder, callers)
@@ -162,10 +170,15 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         callers,
     )
     # A condition can make a call, but the arguments of a call cannot.
-    context = context.with_readers({"ending": partial(ending_of, executor, faults=faults)})
+    ending = partial(
+        ending_of, executor, topology=topology, faults=faults, mocks=config.declaration.mocks
+    )
+    context = context.with_readers({"ending": ending})
 
     # Expectations.
-    conditions = Conditions(topology, context, recorder, observations, overload, observer, fanout)
+    conditions = Conditions(
+        topology, context, recorder, observations, overload, observer, fanout, controls
+    )
     explorer = StateMachineExplorer(topology, context, observer, executor, conditions)
     reserved_keys = ReservedKeys(config, context, oplog, phases)
     final_reads = FinalReads(
@@ -222,7 +235,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         exits,
         observer,
         inconclusive,
-        client_factory.second_logins,
+        logins,
     )
 
     # Steps and faults.
@@ -246,6 +259,12 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     on_injected = controls.fault_injected
     rollouts = Rollouts(config, topology, context, faults, waiter, on_injected)
     upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
+    is_running_system = isinstance(world, InjectsThroughHooks)
+    # The first fault depends on the responses that a load has received so far.
+    body = config.declaration.body
+    oplog.is_watched |= is_running_system and bool(
+        fault_kinds_in(body) or "inject" in names_in(body)
+    )
     injectors = partial(
         FaultInjector,
         topology,
@@ -256,6 +275,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         steps.take,
         controls.fault_injected,
         upgrader,
+        before_fault=inconclusive.rejected_load.withhold_fault if is_running_system else None,
     )
 
     # Start-up.
@@ -272,6 +292,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         certificates.for_probes,
         group_names.set_listed,
         HookRunner(context, commands, readiness).run,
+        observations.changed,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     node_starter = NodeStarter(config, topology, context, commands, waiter)
@@ -327,7 +348,19 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, measure_checks)
-    interpreter = Interpreter(
+    interpreter_of: Callable[..., Interpreter] = Interpreter
+    if config.options.points is not None:
+        # Imported late, because only a hunt needs it.
+        from planc_runtime.engine.points.point_probe import PointProbe
+        from planc_runtime.engine.points.trial_loop import TrialLoop
+
+        probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
+        interpreter_of = partial(TrialLoop, probe, evaluator)
+    elif config.options.quick_until is not None:
+        from planc_runtime.engine.points.quick_checks import QuickChecks
+
+        interpreter_of = partial(QuickChecks, evaluator)
+    interpreter = interpreter_of(
         config,
         context,
         recorder,
@@ -355,7 +388,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         monitors,
         controls,
         outcome,
-        launcher,
         mocks,
         interpreter,
         supervisor,

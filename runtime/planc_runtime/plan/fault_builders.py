@@ -10,10 +10,11 @@ import math
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.plan.actions import Action, Fault, Links
+from planc_runtime.plan.actions import Action, AtStep, Fault, Links
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import caller_location
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.io_steps import Moment, Verb
 
 
 def _on_nodes(kind: str, t: Expr, seconds: Any, every: Any = None, **params: Any) -> Action:
@@ -147,6 +148,25 @@ def on_port(port: str, fault: Action) -> Action:
     return replace(fault, port=port)
 
 
+def at_step(
+    fault: Action,
+    moment: str,
+    verb: str,
+    label: Any,
+    *,
+    by: Expr | None = None,
+    to: Expr | None = None,
+    occurrence: Any = 1,
+) -> Action:
+    """Make a fault wait for an I/O step: `at_step(crash(api), "before", "sends", "XADD")`.
+
+    `by` are the nodes that make the step. The default is the first target of the fault.
+    """
+    if not isinstance(fault, Fault):
+        raise ValueError("only a built-in fault can wait for a step")
+    return replace(fault, trigger=AtStep(Moment(moment), Verb(verb), label, by, to, occurrence))
+
+
 def skew(t: Expr, by: Any, seconds: Any = None) -> Action:
     """Offset the wall clocks of nodes."""
     return _on_nodes("skew", t, seconds, by=by)
@@ -177,9 +197,13 @@ def fail_fsync(t: Expr, seconds: Any = None) -> Action:
     return _on_nodes("fail_fsync", t, seconds)
 
 
-def lose_unsynced(t: Expr, seconds: Any = None) -> Action:
-    """Simulate a power loss, which discards unsynced data. Healing restarts the nodes."""
-    return _on_nodes("lose_unsynced", t, seconds)
+def lose_unsynced(t: Expr, seconds: Any = None, pattern: Any = None) -> Action:
+    """Simulate a power loss, which discards unsynced data. Healing restarts the nodes.
+
+    With `pattern`, only the files that match lose data.
+    """
+    files = {} if pattern is None else {"pattern": pattern}
+    return _on_nodes("lose_unsynced", t, seconds, **files)
 
 
 def exhaust_files(t: Expr, seconds: Any = None) -> Action:
@@ -203,7 +227,7 @@ def inject(
     """Inject any fault of the vocabulary. The arguments are files, links, nodes, then amounts."""
     waiting, slots = list(what), list(FAULTS[kind].slots)
     given: dict[str, Any] = {"jitter": jitter} if jitter else {}
-    if "pattern" in slots:
+    if "pattern" in slots and len(waiting) > 1:
         given["pattern"] = waiting.pop(0)
     links = waiting.pop(0) if "links" in slots else None
     targets = tuple(waiting.pop(0) for slot in slots if slot == "nodes")

@@ -30,6 +30,7 @@ def describe(summary: ScenarioSummary) -> str:
             lines += ["", *_expectation(expectation)]
     missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
     lines += [f"{each.line}  {each.name}: {each.hold}: {each.proof}" for each in missed]
+    lines += summary.describe_rollbacks()
     lines += [f"{each.line}  {each.text}  (not reached)" for each in summary.not_reached]
     lines += [f"network of {condition}" for condition in summary.conditions]
     lines += summary.remarks
@@ -42,6 +43,11 @@ def in_short(summary: ScenarioSummary) -> str:
     """Return the first sentence of a scenario's reason, without logs and stack traces."""
     first, _ = _split_reason(summary)
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
+
+
+def idle_faults(summary: ScenarioSummary) -> str:
+    """List the faults that had no effect under `allow idle-faults`, with their lines."""
+    return sanitize("; ".join(f"{each.text} ({each.line})" for each in summary.idle_faults))
 
 
 def more_details(summary: ScenarioSummary) -> str:

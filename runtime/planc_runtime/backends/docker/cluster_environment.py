@@ -14,6 +14,8 @@ from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.file_damage import damage_evidence
+from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
+from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.docker import (
     capabilities,
@@ -62,6 +64,8 @@ from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
+from planc_runtime.linux.netns.network import TESTER
+from planc_vocabulary.io_steps import AT_STEP
 
 _FIRST_PORT = 20000
 """The first port to assign if a plan requests any port. Each node has its own port space."""
@@ -69,11 +73,12 @@ _STOP_TIMEOUT = 3.0
 """Seconds allowed for killing the nodes."""
 
 
-class DockerWorld:
+class DockerWorld(WatchedWorld):
     """A `World` of containers. Create it with `open()`."""
 
     name = "docker"
     real_time = True
+    _steps: RemoteStepWatch | None = None
 
     def __init__(
         self, settings: Settings, engine: EngineClient, reaper: Reaper, options: DockerConfig
@@ -126,14 +131,23 @@ class DockerWorld:
         self._network = network
         self._holders = NetworkHolders(self._engine, self._run_labels, image, network, names)
         self._specs = SpecBuilder(
-            self._settings, self._run_labels, image, names, self._images, self._volumes
+            self._settings,
+            self._run_labels,
+            image,
+            names,
+            self._images,
+            self._volumes,
+            network.host_of,
         )
         self.capabilities, self.missing = capabilities.detect(
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
         directory, faults = self._settings.directory, self._settings.faults & self.capabilities
+        if AT_STEP in faults:
+            self._steps = RemoteStepWatch(self.now, directory)
+            self.host(TESTER)
         self._instrumentation = Instrumentation(
-            self._engine, network.rpc, faults, directory, self._volumes.root
+            self._engine, network.rpc, faults, directory, self._volumes.root, self._steps
         )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
         self._commands = ContainerCommands(
@@ -159,6 +173,10 @@ class DockerWorld:
     async def create_node(self, name: str, ports: dict[str, int]) -> DockerNode:
         return self.node(self.place(name, ports))
 
+    def share_network(self, node: str, owner: str) -> None:
+        """See `SharesNetworks`."""
+        self.network.owners[node] = owner
+
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve an address, ports and directories. Port 0 requests any port."""
         if name in self._nodes:
@@ -174,6 +192,7 @@ class DockerWorld:
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=address6,
         )
+        self._name_host(name, address, address6, is_node=True)
         self._holders.add(name)
         fault_calls = HostFaultCalls(self._send_state, self._forget)
         node = DockerNode(
@@ -216,10 +235,14 @@ class DockerWorld:
 
     def host(self, name: str) -> contextvars.Context:
         """Return a context of this process whose sockets are on a host of the test network."""
-        return self.network.host(name)
+        name = self.network.host_of(name)
+        context = self.network.host(name)
+        self._name_host(name, self.network.address(name), self.network.address6(name))
+        return context
 
     async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program of this host on a host of the test network; see `CanExec`."""
+        host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)
         return await host_commands.start(self._settings.directory, host, command)
@@ -246,11 +269,12 @@ class DockerWorld:
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
-        return await self.network.impair(pairs, rule)
+        return await self.network.impair(self.network.links(pairs), rule)
 
     async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> FaultHandle:
         await self._holders.ready({name for pair in pairs for name in pair})
-        return await self.network.impair_port(pairs, rule, ports)
+        ports = {self.network.host_of(name): port for name, port in ports.items()}
+        return await self.network.impair_port(self.network.links(pairs), rule, ports)
 
     async def pause(self, node: str) -> FaultHandle:
         return await pause_fault.pause(self._nodes[node])
@@ -277,11 +301,17 @@ class DockerWorld:
         return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:
+        return await self.lose_unsynced_in(node, None)
+
+    async def flush_disk(self, node: str) -> None:
+        self._instrumentation.flush(node)
+
+    async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
         self._require("lose_unsynced")
         running = [other for other in self._nodes.values() if other.incarnation is not None]
         in_use = [folder.resolve() for other in running for folder in other.volumes().values()]
         stores = self._instrumentation.stores(node)
-        return await self._faults.cut_power(self._nodes[node], stores, in_use)
+        return await self._faults.cut_power(self._nodes[node], stores, in_use, pattern)
 
     def set_names(
         self,
@@ -290,7 +320,7 @@ class DockerWorld:
         name_servers: Sequence[str],
     ) -> None:
         """See `ServesNames`."""
-        self.network.set_names(groups, ipv4_only, name_servers)
+        self.network.set_names(groups, ipv4_only, list(map(self.network.host_of, name_servers)))
 
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
@@ -298,7 +328,7 @@ class DockerWorld:
 
     async def fail_names(self, node: str) -> FaultHandle:
         await self._holders.of(node)
-        return await self.network.fail_names(node)
+        return await self.network.fail_names(self.network.host_of(node))
 
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""
@@ -367,6 +397,8 @@ class DockerWorld:
             # exits.
             self._reaper.disconnect()
             self._watch.close()
+            if self._steps is not None:
+                self._steps.close()
             if self._network is not None:
                 self._network.close()
             self._engine.close()

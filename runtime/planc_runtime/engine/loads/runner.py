@@ -6,10 +6,11 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.controls_for_properties import FlowCheck
+from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.burst_policy import burst_shape, seeks_conditions
@@ -98,7 +99,7 @@ class LoadRunner:
                 ):
                     measured = f"{verdict.measured}, {delay}"
                     verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
-                with self.controls.check(check.location, FlowCheck(workload, name)):
+                with self.controls.check(check.location, FlowCheck(workload, name, check)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 
     async def drive_workload(
@@ -109,6 +110,7 @@ class LoadRunner:
         rate: Any = None,
         until: asyncio.Future[float] | None = None,
         generated: Sequence[Any] = (),
+        start: asyncio.Barrier | None = None,
     ) -> LoadStats:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
@@ -132,7 +134,7 @@ class LoadRunner:
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
-            worker = replace(worker, recoveries=recoveries)
+            worker = replace(worker, recoveries=recoveries, start=start)
             load = await self._drive(workload.client, worker, parts, seconds, until)
         return replace(load, nodes=names)
 
@@ -157,6 +159,7 @@ class LoadRunner:
                 worker, parts, seconds, until, self.context, self.oplog, self.overload
             )
         async with worker.connected() as connections:
+            await worker.wait_for_start()
             with worker.reporting():
                 load = await worker.drive(connections, self.oplog.history, seconds, until)
         self.reserved_keys.exclude_rejected(worker.spec)
@@ -209,8 +212,8 @@ class LoadRunner:
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        factory = self.client_factory
-        where = (factory.endpoints if direct else factory.entrances)(client, nodes)
+        endpoints = partial(self.client_factory.endpoints, listed=workload.nodes is not None)
+        where = (endpoints if direct else self.client_factory.entrances)(client, nodes)
         members = []
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"

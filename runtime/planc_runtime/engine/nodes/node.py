@@ -60,6 +60,8 @@ class NodeListener:
     """Adds the node to the DNS answers for its groups, or removes it."""
     run_hook: Callable[[ClusterNode, str, bool, bool], Awaitable[Evidence]] | None = None
     """See `HookRunner.run`."""
+    changed: Callable[[], None] = lambda: None
+    """See `Observations.changed`."""
 
 
 class ClusterNode:
@@ -121,6 +123,7 @@ class ClusterNode:
         """The size of its log when the current incarnation started."""
         self.killed = False
         """True if planc has stopped or killed it."""
+        self._ends = 0
         self.held_down = False
         """True if a control prevents it from restarting."""
         self._status: Any = UNKNOWN
@@ -278,6 +281,7 @@ class ClusterNode:
         self._status, self._role, self.probe_error = UNKNOWN, None, why
         for probe_client in self._probe_clients.values():
             probe_client.drop()
+        self._listener.changed()
 
     def switch_address(self, host: str) -> None:
         """Connect to another of its addresses from now on."""
@@ -348,11 +352,13 @@ class ClusterNode:
         if self.external and self.starts and self.state not in (_RUNNING, NodeState.PAUSED):
             # Its orchestrator reports a start seconds after the program may have begun to serve.
             self._listener.emit("restarting", node=self.name)
+        ends = self._ends
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
             self.switch_address(self.placement.address)
         # Until now, an observer must see the previous incarnation as killed rather than crashed.
-        self.killed = False
+        # A triggered fault can also have killed the new one by now.
+        self.killed = self._ends != ends
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
             self.restarts.record_start(automatic=bool(reason))
@@ -398,6 +404,7 @@ class ClusterNode:
             evidence = installed(f"{self.name} had exited, and its automatic restart is cancelled")
         else:
             self.killed = True
+            self._ends += 1
             evidence = await end()
         self.emit_state(evidence.proof)
         return evidence
@@ -426,3 +433,4 @@ class ClusterNode:
         """Report that the node has started or gone down."""
         self._listener.set_listed(self, self.state in (NodeState.RUNNING, NodeState.PAUSED))
         self._listener.emit("node", node=self.name, state=self.state.value, proof=proof, **fields)
+        self._listener.changed()

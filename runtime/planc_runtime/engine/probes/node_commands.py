@@ -18,9 +18,11 @@ from planc_runtime.engine.nodes.template_rendering import render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
-from planc_runtime.interfaces.backend import CanExec, HostCommand, World
+from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
 from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
+from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
+from planc_vocabulary.rolled_back import FLUSH
 
 _MAX_OUTPUT = 1 << 20
 """The maximum number of bytes that are kept of each output stream."""
@@ -50,6 +52,9 @@ class NodeCommands:
         Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
         """
         world = self.world
+        if argv == (FLUSH,) and isinstance(world, ControlsWriteBack):
+            await world.flush_disk(node.machine)
+            return {"exit": 0, "output": "", "errors": ""}
         program = (self._program(node, argv[0]), *argv[1:])
         if node.launch is None:
             return await run_locally(program)
@@ -83,6 +88,8 @@ class NodeCommands:
         program_path = program_of(node.service, name, self.config.root)
         if os.sep not in program_path or node.launch is None:
             return program_path
+        if isinstance(self.world, InjectsThroughHooks):
+            return program_path  # The node has no directory, and the command runs in the project.
         if os.path.isabs(program_path) or not Path(program_path).exists():
             return program_path
         if node.launch.cwd is not None:

@@ -10,6 +10,8 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Coroutine, Sequence
 from contextlib import asynccontextmanager
+from functools import partial
+from itertools import filterfalse
 from typing import Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
@@ -24,7 +26,7 @@ from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import uninterruptible
-from planc_runtime.faults.injector import FaultInjector, InjectorFactory
+from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action
@@ -91,6 +93,11 @@ class BlockTasks:
     def stop(self) -> None:
         for task in list(self._tasks):
             task.cancel()
+
+
+def _only_arms(planned: tuple[float, Sequence[Action]]) -> bool:
+    begin, actions = planned
+    return begin == 0 and all(map(is_triggered, actions)) and bool(actions)
 
 
 class BlockRunner:
@@ -166,26 +173,39 @@ class BlockRunner:
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
+
+                def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
+                    run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
+                    return [
+                        group.create_task(run(w, until=reached, generated=values[w], start=start))
+                        for w in workloads
+                    ]
+
+                # A trigger must not miss the first operation of the load.
+                for begin, actions in filter(_only_arms, block.planned):
+                    await running.at(begin, actions, list(map(running.injector.plan, actions)))
+                loads = []
+                if any(each.client.program is not None for each in workloads):
+                    # Programs can take seconds to start, and no fault may come before the load.
+                    loads = drive(start := asyncio.Barrier(len(workloads) + 1))
+                    self._phases.load_since = None
+                    await start.wait()
+                    record.start = self._phases.load_since = self._context.now()
+                    length = math.inf if seconds is None else seconds
+                    running.injector.end_at(record.start + length)
                 for monitor in monitors:
                     running.spawn(monitor.watch())
-                for begin, actions in block.planned:
+                for begin, actions in filterfalse(_only_arms, block.planned):
                     entries = [running.injector.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
-                loads = [
-                    group.create_task(
-                        self._load_runner.drive_workload(
-                            w, seconds=seconds, rate=rate, until=reached, generated=values[w]
-                        )
-                    )
-                    for w in workloads
-                ]
+                loads = loads or drive(None)
                 if reached is None:
                     await self._wait_for_end(block, running, loads, seconds)
                 else:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 record.end, self._phases.load_since = self._context.now(), None
                 for monitor in monitors:
-                    await monitor.once()
+                    await monitor.finish()
                 self._cut_off(running.injector, record, early=until is not None)
                 running.stop()
                 # Operations that are still in flight complete against a healed system.
@@ -247,3 +267,4 @@ class BlockRunner:
         await running.planned_done(block.planned)
         if loads:
             await asyncio.wait(loads)
+        await running.injector.finish_armed()

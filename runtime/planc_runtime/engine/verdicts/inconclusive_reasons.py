@@ -16,12 +16,14 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
+from planc_runtime.engine.verdicts.rejected_load import RejectedLoad
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
@@ -55,16 +57,23 @@ class InconclusiveReasons:
     absent_keys: AbsentKeys
     overload_check: OverloadCheck
 
+    @property
+    def rejected_load(self) -> RejectedLoad:
+        return RejectedLoad(self.oplog, self.phases, self.faults)
+
     def reasons(self) -> Iterator[Reason]:
         """Yield each reason why a pass would not be trustworthy."""
         yield from self._omissions()
         yield from self._nothing_evaluated()
         yield from self._missed_faults()
-        if not self.config.declaration.idle_faults:
+        if not self._allows_idle_faults():
             for record in self.ineffective_faults():
                 text = f"`{record.name}` had no effect: {record.effect}"
                 yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
         yield from self._unanswered_workloads()
+        if self.rejected_load.tested_nothing(self.recorder.summary.expectations):
+            for text in self.rejected_load.descriptions():
+                yield Reason(kind=ResultKind.WORKLOAD_REJECTED, text=text)
         yield from self._missing_columns()
         for text in self.absent_keys.inconclusive_reasons():
             yield Reason(kind=ResultKind.KEY_NEVER_FOUND, text=text)
@@ -99,6 +108,16 @@ class InconclusiveReasons:
                 text = f"`{record.name}` was {record.hold.value}: {record.proof}"
                 yield Reason(kind=ResultKind.FAULT_NOT_APPLIED, line=record.line, text=text)
 
+    def _allows_idle_faults(self) -> bool:
+        """Return whether the plan's `allow idle-faults` applies.
+
+        If all faults were idle and the scenario expects nothing, a pass would rest on nothing.
+        """
+        if not self.config.declaration.idle_faults:
+            return False
+        expects = any(e.concern is not Concern.STEP for e in self.recorder.summary.expectations)
+        return expects or len(list(self.ineffective_faults())) < len(list(self._by_statement()))
+
     def ineffective_faults(self) -> Iterator[FaultSummary]:
         """Yield the first fault of each statement whose faults were applied but had no effect.
 
@@ -128,10 +147,22 @@ class InconclusiveReasons:
             if not operations:
                 text = f"the workload {name} attempted no operation"
                 yield Reason(kind=ResultKind.WORKLOAD_IDLE, text=text)
-            elif all(o.reply_class in UNANSWERED for o in operations):
+            elif all(o.reply_class in UNANSWERED and not self._met_trigger(o) for o in operations):
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
                 text = f"no operation of the workload {name} ever reached the system: {errors}"
                 yield Reason(kind=ResultKind.WORKLOAD_UNANSWERED, text=text)
+
+    def _triggered(self) -> list[FaultSummary]:
+        return [
+            each.record
+            for each in self.faults.all
+            if isinstance(each.statement, Fault) and each.statement.trigger is not None
+            if each.record.hold is InjectionStatus.INSTALLED
+        ]
+
+    def _met_trigger(self, operation: Operation) -> bool:
+        """Return whether a step triggered a fault while an operation was in flight."""
+        return any(_overlaps(operation, each.start, each.start) for each in self._triggered())
 
     def _missing_columns(self) -> Iterator[Reason]:
         """Yield a reason if the plan reads a column that its query does not return."""
@@ -167,9 +198,11 @@ class InconclusiveReasons:
 
     def _idle_faults(self) -> Iterator[Reason]:
         """Yield a reason for each fault under load during which no operation was attempted."""
+        # A triggered fault has met its step, even if that came long after the last response.
+        triggered = {(each.name, each.start) for each in self._triggered()}
         for window in self.faults.windows():
             block = self._block_at(window.start)
-            if block is None:
+            if block is None or (window.name, window.start) in triggered:
                 continue
             end = (window.end if window.end is not None else block.end) + SETTLE
             # The history is almost in order of invocation, so this operation usually decides it.

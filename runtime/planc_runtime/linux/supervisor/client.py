@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, BinaryIO, TypeVar
 
+import planc_vocabulary
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.libc import watch_process
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
@@ -28,11 +29,12 @@ T = TypeVar("T")
 
 _ROOT = Path(__file__).resolve().parents[3]
 """The directory that contains the package planc_runtime."""
+_VOCABULARY_ROOT = Path(planc_vocabulary.__file__).resolve().parents[1]
 
 _SUPERVISOR_GONE = "its supervisor process was terminated externally"
 
 _START = (
-    "import sys; sys.path.insert(0, sys.argv.pop(1));"
+    "import sys; sys.path.insert(0, sys.argv.pop(1)); sys.path.append(sys.argv.pop(1));"
     "from planc_runtime.linux.supervisor.world_supervisor import main; main()"
 )
 
@@ -69,6 +71,8 @@ class Incarnation:
     done: asyncio.Future[int]
     """The status of the main process, which other processes may outlive."""
     replies: dict[int, asyncio.Future[Message | None]] = field(default_factory=dict)
+    syncs: asyncio.Queue[str | None] = field(default_factory=asyncio.Queue)
+    """The paths that a command syncs, or None for all. It waits for a `synced` for each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,8 +157,8 @@ class SupervisorClient:
 
         `files` selects the calls to intercept (see `HostFaultInjector.watch`), and `proxy`
         configures the proxy, if any (see `HostFaultInjector.use_proxy`). Standard error goes to
-        `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are not
-        intercepted.
+        `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are
+        intercepted only if `files` has "command_syncs".
 
         Raises CannotRun with the failed step if the exec does not succeed.
         """
@@ -279,6 +283,8 @@ class SupervisorClient:
                 incarnation.started.set_exception(CannotRun(message["reason"]))
             case "done":
                 incarnation.done.set_result(message["status"])
+            case "sync":
+                incarnation.syncs.put_nowait(message["path"])
             case "exit":
                 self._end(
                     incarnation,
@@ -323,7 +329,7 @@ def _start_supervisor(
     measured = any(name.startswith("COVERAGE_PROCESS_") for name in os.environ)
     flags = ["-I", "-X", "utf8", *([] if measured else ["-S"])]
     descriptors = (connection.fileno(), config.inherited.fileno())
-    arguments = [str(_ROOT), *map(str, descriptors), config.mode, str(config.names)]
+    arguments = [*map(str, (_ROOT, _VOCABULARY_ROOT, *descriptors)), config.mode, str(config.names)]
     return subprocess.Popen(
         [sys.executable, *flags, "-c", _START, *arguments],
         pass_fds=descriptors,

@@ -101,6 +101,9 @@ class Supervisor:
             self._selector.unregister(server.channel)
 
     def _start(self, message: Message) -> None:
+        if "steps" in (message["files"] or ()):
+            # Without this, each fork would import it again.
+            import planc_runtime.linux.host_faults.io_steps.interceptor  # noqa: F401
         try:
             parent_socket, child_socket = socket.socketpair()
             pid = os.fork()
@@ -111,7 +114,9 @@ class Supervisor:
         if pid == 0:
             watches = "slow_disk" in self._probe_result.capabilities
             message["listen"] = watches and (
-                not message["auxiliary"] or message["proxy"] is not None
+                not message["auxiliary"]
+                or message["proxy"] is not None
+                or message["files"] is not None
             )
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()

@@ -1,0 +1,47 @@
+"""Random schedules that follow each other in one cluster, because real servers are slow to start.
+
+Each is followed by the scenario's checks. All but the last of those end as soon as they hold, and
+the first violation ends the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from planc.hunt.base_scenario import Load
+from planc.hunt.trial import Trial
+from planc.hunt.trial_result import TrialResult
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
+
+MAX_ROUNDS = 6
+"""More schedules could exceed the timeout of a scenario, and make a failure slow to shrink."""
+
+
+def can_share(trial: Trial) -> bool:
+    """Return whether a trial leaves its cluster as it found it, except for the data."""
+    base = trial.base
+    later = base.steps[base.target_index + 1 :]
+    if base.upgrades or base.load_checks or base.is_counted or trial.extra_kind:
+        return False
+    changes = (isinstance(e, Load) or any(isinstance(p, n.Fault) for p in walk(e)) for e in later)
+    return not any(changes) and not any(each.from_scenario for each in trial.schedule)
+
+
+def with_rounds(first: Trial, count: int, draw: Callable[[], Trial | None]) -> Trial:
+    """Return a trial with up to `count` schedules. `draw` generates another for the same base."""
+    rounds = [first]
+    while len(rounds) < count and (other := draw()) is not None:
+        rounds.append(replace(first, schedule=other.schedule, load_duration=other.load_duration))
+    return replace(rounds[-1], earlier=tuple(rounds[:-1]))
+
+
+def until_last_fault(trial: Trial, result: TrialResult) -> Trial:
+    """Return the trial without the schedules that its run did not reach."""
+    rounds, faults = [*trial.earlier, trial], 0
+    for index, each in enumerate(rounds):
+        faults += len(each.schedule)
+        if faults >= result.fault_count:
+            return replace(each, earlier=trial.earlier[:index])
+    return trial
