@@ -102,7 +102,10 @@ def test_a_release_with_services_sidecars_and_a_migration(planc: Planc) -> None:
     assert (
         "container proxy of app1 exited" in outcome.scenarios["a sidecar keeps exiting"][0].because
     )
-    assert "the load ended during" in outcome.output
+    assert (
+        "the load ended during"
+        in outcome.scenarios["the load ends before the replacement"][0].because
+    )
 
 
 def test_a_drained_node_is_uncordoned(planc: Planc, cluster: KubernetesCluster) -> None:

@@ -28,8 +28,7 @@ spec:
           image: planc.invalid/python:1
           command: [python3, /app/server.py]
           ports: [{name: http, containerPort: 8080}]
-          resources: {requests: {cpu: 100m}}
-          readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 1, timeoutSeconds: 3}
+          readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 2, timeoutSeconds: 5}
           # The Service needs a moment to stop sending new connections to a terminating pod.
           lifecycle: {preStop: {sleep: {seconds: 3}}}
           volumeMounts: [{name: app, mountPath: /app}]
@@ -50,10 +49,10 @@ data:
 
     def store(verb, **fields):
         body = json.dumps({k: b64encode(v).decode() for k, v in fields.items()}).encode()
-        for _ in range(6):
+        for _ in range(4):
             member = members[0]
             try:
-                with urlopen(f"{member}/v3/kv/{verb}", body, timeout=1.5) as response:
+                with urlopen(f"{member}/v3/kv/{verb}", body, timeout=3) as response:
                     return json.load(response)
             except OSError:
                 members.sort(key=member.__eq__)
@@ -61,14 +60,15 @@ data:
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version, wbufsize = "HTTP/1.1", -1
-        timeout = 2  # An idle connection must not delay the shutdown for long.
+        timeout = 5  # An idle connection must not delay the shutdown for long.
 
         def do_GET(self):
-            found = store("range", key=self.path.encode()).get("kvs")
-            if found:
+            if self.path == "/ready":
+                self.answer(200)
+            elif found := store("range", key=self.path.encode()).get("kvs"):
                 self.answer(200, b64decode(found[0]["value"]))
             else:
-                self.answer(200 if self.path == "/ready" else 404)
+                self.answer(404)
 
         def do_PUT(self):
             value = self.rfile.read(int(self.headers["Content-Length"]))
