@@ -161,7 +161,9 @@ class Lifecycle:
         await self.interpreter.check_invariants()
         unreached = [] if body_end is None else await self.reach.examine(body_end)
         await self.crash_loops.check()
-        await check_hand_back(self.topology.world, self.config.declaration, self.recorder.summary)
+        await check_hand_back(
+            self.topology.world, self.config.declaration, self.recorder.summary, self.faults
+        )
         self.outcome.conclude(unreached)
         with writing(self.config.folder):
             await self.controls.finish()

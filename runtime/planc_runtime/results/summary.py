@@ -217,6 +217,8 @@ class ScenarioSummary(Record):
     """The faults that had no effect, in a scenario with `allow idle-faults`."""
     workloads: list[WorkloadSummary] = Field(default_factory=list)
     nodes: list[NodeSummary] = Field(default_factory=list)
+    other_logs: list[NodeSummary] = Field(default_factory=list)
+    """The logs that belong to no node, such as those of sidecars and the Kubernetes events."""
     conditions: list[str] = Field(default_factory=list)
     """The network conditions that the plan sets before any fault."""
     remarks: list[str] = Field(default_factory=list)
@@ -230,6 +232,10 @@ class ScenarioSummary(Record):
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
         return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+
+    @property
+    def logs(self) -> list[NodeSummary]:
+        return [*self.nodes, *self.other_logs]
 
     @property
     def reach_line(self) -> str:

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
@@ -122,7 +123,7 @@ class LoadRunner:
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
-        worker = self._worker(workload, spec, nodes, parts)
+        worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
         await self.faults.extend_to_new_hosts()
         names = tuple(each.node for each in worker.endpoints)
         homes = [each for each in nodes if each.name in names[: spec.clients]]
@@ -198,14 +199,21 @@ class LoadRunner:
         return spec
 
     def _worker(
-        self, workload: Workload, spec: LoadSpec, nodes: Sequence[ClusterNode], parts: int
+        self,
+        workload: Workload,
+        spec: LoadSpec,
+        nodes: Sequence[ClusterNode],
+        parts: int,
+        *,
+        direct: bool = True,
     ) -> LoadWorker:
         client = workload.client
         clients = [
             self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
         ]
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
-        where = self.client_factory.endpoints(client, nodes, listed=workload.nodes is not None)
+        endpoints = partial(self.client_factory.endpoints, listed=workload.nodes is not None)
+        where = (endpoints if direct else self.client_factory.entrances)(client, nodes)
         members = []
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"

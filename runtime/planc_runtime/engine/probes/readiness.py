@@ -22,6 +22,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
+from planc_runtime.interfaces.external_nodes import PodNode
 from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
@@ -136,8 +137,9 @@ class Readiness:
         elif node.running and _has_stopped_listening(node):
             node.failed_probe = "it has no open port, although it had one before"
             return False
-        node.failed_probe = ""
-        return node.running
+        pod = node.node if node.external and isinstance(node.node, PodNode) else None
+        node.failed_probe = await pod.obstacle() if pod and node.running else ""
+        return node.running and not node.failed_probe
 
     async def passes_probe(self, node: ClusterNode) -> bool:
         """Return whether a running node passes its probe now, without recording the result."""

@@ -26,6 +26,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
@@ -44,6 +45,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -292,7 +294,13 @@ class ScenarioOutcome:
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-        found = (*self.inconclusive.reasons(), *self.second_logins.reasons(), *unreached)
+        cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
+        found = (
+            *self.inconclusive.reasons(),
+            *self.second_logins.reasons(),
+            *unreached,
+            *cut_short,
+        )
         reasons = list({(each.kind, str(each)): each for each in found}.values())
         summary.reasons += reasons
         if failed and summary.verdict is not ScenarioVerdict.FAILED:
@@ -413,6 +421,9 @@ class ScenarioOutcome:
             )
             for node in self.topology.nodes()
         ]
+        if isinstance(world := self.topology.world, HasOtherLogs):
+            logs = world.other_logs
+            summary.other_logs = [NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs]
 
 
 def _refusal(error: NotSupported) -> str:
