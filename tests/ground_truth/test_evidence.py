@@ -135,7 +135,8 @@ def test_a_store_with_fixed_keys_is_not_blamed_for_reserved_ones(project, behavi
 
 
 def test_reserving_keys_does_not_change_the_other_operations_of_a_seed(project):
-    template = plan("register", REGISTER, LOAD, CRASH)
+    # The two expectations get different bursts, which the second simulator does not send.
+    template = plan("register", REGISTER, LOAD, f"simulator 2\n{CRASH}")
 
     def sent(expectation):
         run(project, template, "healthy", expectation)

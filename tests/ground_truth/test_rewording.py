@@ -75,7 +75,8 @@ def run(scenarios: dict[str, Any], name: str) -> tuple[ScenarioSummary, Path]:
 
 
 def in_hunt(folder: Path) -> TrialResult:
-    trial: Any = SimpleNamespace(schedule=(), base=SimpleNamespace(inferred_checks=()))
+    base = SimpleNamespace(inferred_checks=())
+    trial: Any = SimpleNamespace(schedule=(), script=None, base=base)
     outcome: Any = ScenarioSummary.read(folder)
     return read_trial_result(trial, PlanFile(PLAN, Path(PLAN).read_text()), outcome, folder)
 
