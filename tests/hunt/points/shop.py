@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import json
 import os
+import sys
 
 
 def write(path, text, *, sync=True):
@@ -46,10 +47,14 @@ async def store(node):
             write(node.data / "cache", "c", sync=False)
         else:
             replace(node.data / "KEY", "k")
-    assert version.read_text() == "1", "fatal: the version is unknown"
+    if version.read_text() != "1":
+        print("fatal: the version is unknown")
+        sys.exit(1)
     orders = file.read_text().split() if file.exists() else []
     has_key = (node.data / "KEY").exists() and (node.data / "KEY").read_text()
-    assert has_key or not orders, "fatal: the key is missing"
+    if orders and not has_key:
+        print("fatal: the key is missing")
+        sys.exit(1)
     if orders:
         (write if "compacts_in_place" in bugs else replace)(file, " ".join(orders))
     elif not has_key:
