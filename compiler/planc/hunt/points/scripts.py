@@ -64,7 +64,9 @@ class Scripts:
         self._warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
         self._operation = self._workload("one", subject.operation, 1)
 
-    def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
+    def loop(
+        self, known: Exploration | None, seconds: float, seed: int, *, is_flushed: bool = False
+    ) -> Trial:
         """Return the run that traces the subject unless it is known, and continues its trials."""
         subject, base = self._subject, self._base(())
         # The hunt limits the run itself.
@@ -80,7 +82,9 @@ class Scripts:
         )
         exploration = known or Exploration(assignment=assignment)
         trial = replace(
-            self._trial(replace(base, settings=settings), seed), exploration=exploration
+            self._trial(replace(base, settings=settings), seed),
+            exploration=exploration,
+            is_flushed=is_flushed,
         )
         loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})

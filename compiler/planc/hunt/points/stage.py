@@ -106,8 +106,8 @@ class PointsStage:
         coverage.has_checks = scripts.has_checks
         if job.subject.is_first_start and coverage.exploration and coverage.is_traced:
             return self._try_alone(job, scripts, coverage.exploration)
-        loop = scripts.loop(coverage.exploration, seconds, _seed(job))
-        result = self._run(replace(loop, is_flushed=job.is_flushed))
+        loop = scripts.loop(coverage.exploration, seconds, _seed(job), is_flushed=job.is_flushed)
+        result = self._run(loop)
         known = coverage.exploration = result.exploration or coverage.exploration
         if result.verdict in UNFINISHED or result.is_aborted:
             return False, None
