@@ -105,9 +105,9 @@ def test_a_reference_leads_to_another_file_of_the_project(plan, tmp_path: Path) 
 
 def test_a_file_is_parsed_once_for_all_its_schemas(plan, tmp_path: Path, monkeypatch) -> None:
     (tmp_path / "api.yaml").write_text(f"{API}# {tmp_path}")
-    parsed, parse = [], schema_file_loader._yaml
+    parsed, parse = [], schema_file_loader.parse_yaml
     monkeypatch.setattr(
-        schema_file_loader, "_yaml", lambda data: parsed.append(data) or parse(data)
+        schema_file_loader, "parse_yaml", lambda data: parsed.append(data) or parse(data)
     )
     lets = (
         f'let {n} = schema_file("api.yaml#/components/schemas/{n}")' for n in ("Land", "Person")

@@ -79,7 +79,7 @@ def test_a_new_shadowing_library_invalidates(project: Files) -> None:
 
     project.write("plans/a/shared.plan", 'plan "not a library"\n')
 
-    assert "PLC0236" in [each.code for each in check(root=project.root).diagnostics]
+    assert "PLC0238" in [each.code for each in check(root=project.root).diagnostics]
 
 
 def test_a_retargeted_link_invalidates(project: Files) -> None:

@@ -77,6 +77,9 @@ class RejectionEvidence:
             return "" if self._has_fault() else _SILENT
         if ending not in (*_NO_CONNECTION, ReplyClass.CONNECTION_LOST) or self._is_disturbed():
             return ""
+        # A mock that the plan tells to close its connections explains a lost one.
+        if ending is ReplyClass.CONNECTION_LOST and _has_failing_reply(self.mocks):
+            return ""
         has_spare = not all(each.starts for each in self.topology.nodes())
         if ending in _NO_CONNECTION and (self.has_origin or has_spare):
             return ""
