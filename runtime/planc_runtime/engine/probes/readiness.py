@@ -126,16 +126,8 @@ class Readiness:
         """Return whether a node is running and passes its probe now, or is a completed job."""
         if node.service.job is not None:
             return node.completed
-        ready = self._probe_of(node)
-        if node.running and ready is not None:
-            try:
-                async with asyncio.timeout(number(ready.within, self.context.scope())):
-                    await self.probe(node, ready)
-            except (NotReady, TimeoutError) as error:
-                node.failed_probe = str(error) or "its probe did not complete"
-                return False
-        elif node.running and _has_stopped_listening(node):
-            node.failed_probe = "it has no open port, although it had one before"
+        if node.running and (problem := await self._probe_problem(node)):
+            node.failed_probe = problem
             return False
         pod = node.node if node.external and isinstance(node.node, PodNode) else None
         node.failed_probe = await pod.obstacle() if pod and node.running else ""
@@ -143,14 +135,22 @@ class Readiness:
 
     async def passes_probe(self, node: ClusterNode) -> bool:
         """Return whether a running node passes its probe now, without recording the result."""
+        try:
+            return not await self._probe_problem(node)
+        except CannotRun:
+            return False
+
+    async def _probe_problem(self, node: ClusterNode) -> str:
+        """Probe a running node once, and return why it is not ready, or ""."""
         if (ready := self._probe_of(node)) is None:
-            return not _has_stopped_listening(node)
+            is_closed = _has_stopped_listening(node)
+            return "it has no open port, although it had one before" if is_closed else ""
         try:
             async with asyncio.timeout(number(ready.within, self.context.scope())):
                 await self.probe(node, ready)
-        except (NotReady, TimeoutError, CannotRun):
-            return False
-        return True
+        except (NotReady, TimeoutError) as error:
+            return str(error) or "its probe did not complete"
+        return ""
 
     def _line(self, node: ClusterNode) -> str:
         """Return the location of the node's service in the plan."""

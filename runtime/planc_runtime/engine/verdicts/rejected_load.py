@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from planc_runtime.engine.state.fault_periods import Period, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import Inconclusive
@@ -71,14 +72,12 @@ class RejectedLoad:
     def _are_explained(self) -> bool:
         """Return whether each request was declined by the application or met a fault."""
         windows = [
-            (each.start, math.inf if each.end is None else each.end + SETTLE)
+            Period(each.start, math.inf if each.end is None else each.end + SETTLE)
             for each in self.faults.windows()
         ]
         return all(
             each.reply_class is ReplyClass.REJECTED
-            or any(
-                each.invoked <= end and (each.completed or end) >= start for start, end in windows
-            )
+            or overlaps_any(each.invoked, each.completed or math.inf, windows)
             for each in self._operations()
         )
 
