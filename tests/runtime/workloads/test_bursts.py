@@ -6,11 +6,14 @@ from types import SimpleNamespace
 
 import pytest
 
+from planc_runtime.engine.state.burst_correction import without_contention
 from planc_runtime.engine.verdicts.overlaps import count_overlaps
+from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, Ramp
-from planc_runtime.workloads.bursts import BurstLog, Bursts
+from planc_runtime.workloads.bursts import BurstLog, Bursts, Member
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import BurstShape
 
@@ -77,3 +80,17 @@ def test_the_count_of_overlaps_equals_that_of_all_pairs(seed):
     )
 
     assert count_overlaps(history, [workload]) == expected > 0
+
+
+@pytest.mark.parametrize(("single", "is_served"), [(Outcome.OK, True), (Outcome.FAIL, False)])
+def test_a_refusal_that_single_requests_get_too_counts_in_any_words(single, is_served):
+    def sent(process, at, outcome):
+        found = Operation(process, process, "write", ("k", process), at, at, at + 0.01, outcome)
+        if outcome is Outcome.FAIL:
+            found.error, found.error_class = f"busy, request {process}", ReplyClass.ERROR
+        return found
+
+    history = History([sent(0, 1.0, Outcome.OK), sent(1, 1.0, Outcome.FAIL), sent(2, 2.0, single)])
+    pair = Member(0, 1.0), Member(1, 1.0, refused=True)
+
+    assert without_contention(history, [pair], [], [0.0])[1].served is is_served

@@ -25,6 +25,10 @@ def without_contention(
 
     `blocks` are the start times of the loads, which may differ in rate and so in their errors.
     """
+
+    def refusal(o: Operation) -> tuple[int, str, ReplyClass]:
+        return bisect(blocks, o.invoked), o.workload, o.reply_class
+
     members = {(each.process, each.invoked): each for pair in pairs for each in pair}
     found: dict[tuple[int, float], Operation] = {}
     ordinary_errors = set()
@@ -34,7 +38,7 @@ def without_contention(
         elif not (o.succeeded or kind_of(o) == REQUEST) and not overlaps_any(
             o.invoked, o.completed or o.invoked, faults
         ):
-            ordinary_errors.add((bisect(blocks, o.invoked), o.workload, o.error))
+            ordinary_errors.add(refusal(o))
     corrected: dict[int, Operation] = {}
     for pair in pairs:
         both = [found[key] for each in pair if (key := (each.process, each.invoked)) in found]
@@ -44,11 +48,7 @@ def without_contention(
         if not winner.succeeded:
             continue
         # An error that single requests get as well is not caused by the burst.
-        is_ordinary = (
-            bisect(blocks, loser.invoked),
-            loser.workload,
-            loser.error,
-        ) in ordinary_errors
+        is_ordinary = refusal(loser) in ordinary_errors
         if loser.succeeded:
             corrected[id(loser)] = _without_wait(loser, winner)
         elif not is_ordinary and _lost_to(winner, loser, members[loser.process, loser.invoked]):
