@@ -48,7 +48,7 @@ def test_a_string_is_sent_unchanged_or_not_at_all(over: str, text: str, outcome:
         if outcome is Outcome.OK:
             assert reply.value == text
         else:
-            declared: Any = SimpleNamespace(over=over)
+            declared: Any = SimpleNamespace(over=over, program=None)
             assert why_unsent(declared, reply, declared).startswith("cannot be sent")
 
     asyncio.run(run())
