@@ -171,7 +171,12 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
     # A condition can make a call, but the arguments of a call cannot.
     ending = partial(
-        ending_of, executor, topology=topology, faults=faults, mocks=config.declaration.mocks
+        ending_of,
+        executor,
+        topology=topology,
+        faults=faults,
+        mocks=config.declaration.mocks,
+        mortal=config.declaration.mortal,
     )
     context = context.with_readers({"ending": ending})
 

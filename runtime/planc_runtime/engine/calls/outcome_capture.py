@@ -28,12 +28,24 @@ _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the 
 
 
 async def ending_of(
-    steps: CallExecutor, step: Step, topology: Topology, faults: ActiveFaults, mocks: Sequence[Mock]
+    steps: CallExecutor,
+    step: Step,
+    topology: Topology,
+    faults: ActiveFaults,
+    mocks: Sequence[Mock],
+    *,
+    mortal: bool = False,
 ) -> CallOutcome:
     """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
     first, *rest = step.arguments
     origin = step.options.get("origin")
     evidence = RejectionEvidence(topology, faults, mocks, steps.now(), origin is not None)
+
+    async def settle(ending: ReplyClass) -> None:
+        if ending is ReplyClass.CONNECTION_LOST and (
+            mortal or any(each.service.mortal for each in topology.nodes())
+        ):
+            await evidence.wait_for_exit()
 
     try:
         match step.kind:
@@ -47,6 +59,7 @@ async def ending_of(
                 if is_not_found(first, operation, reply):
                     assume = partial(steps.assume_absent, first, operation, reply)
                     return replace(_of_client(reply), assume_absent=assume)
+                await settle(reply.reply_class)
                 doubt = evidence.doubt_of_reply(first, reply)
                 return replace(_of_client(reply), not_rejected=doubt)
             case "http":
@@ -59,6 +72,7 @@ async def ending_of(
             return replace(outcome, unsent="its program was not found")
         return outcome
     except NoResponse as error:
+        await settle(error.ending)
         return CallOutcome(
             False,
             error.message,

@@ -6,9 +6,11 @@ counts only if the plan has caused it.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.outcome import DeclaredReply
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
@@ -26,6 +28,7 @@ _DECLARED = (ReplyClass.REJECTED, ReplyClass.SHED)
 _NO_CONNECTION = (ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE)
 _LASTING_DAMAGE = INSTANT_FAULTS - {"start", "resume"}
 """Faults that take no time, but whose effect stays, as that of a damaged file does."""
+_EXIT_DELAY, _EXIT_POLL = 2.0, 0.01
 _SLOW_MOCK = 1.0
 """The delay in seconds from which a mock's response is meant to cause a timeout."""
 
@@ -47,6 +50,14 @@ class RejectionEvidence:
     began: float
     has_origin: bool
     """True for a call with `from`, which tests whether one host can reach another."""
+
+    async def wait_for_exit(self) -> None:
+        """Let an exit be noticed. The client of a real process sees its connection end earlier."""
+        if traits_of(self.topology.world.name).simulated:
+            return
+        deadline = self.topology.world.now() + _EXIT_DELAY
+        while not self._is_disturbed() and self.topology.world.now() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_EXIT_POLL)
 
     def doubt_of_reply(self, client: Client, reply: Reply) -> str:
         status = reply.fields.get("status")
