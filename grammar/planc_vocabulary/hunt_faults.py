@@ -28,5 +28,7 @@ DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
 POINT_KINDS = DISK_ERRORS | {"crash", "cut", "lose_unsynced"}
 KINDS_BY_NAME = {kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS)}
 """The kinds by the names that plans and planc.yaml use."""
+SERVES_AGAIN = "serves-again"
+"""The tag of a scenario whose requests must all work again after its faults."""
 DELAYS = "delays"
 """The name for all of `DELAY_KINDS` in `tolerates`."""

@@ -93,6 +93,7 @@ class Admission:
         *,
         alone: bool,
         may_repeat: bool = True,
+        trusts_pass: bool = False,
     ) -> TrialResult:
         """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
         with self.slot(alone=alone, cancelled=cancelled) as slot:
@@ -102,6 +103,7 @@ class Admission:
         is_crowded = may_repeat and slot.peak > 1 and (slot.saturated or result.is_overloaded)
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
+        is_certain |= trusts_pass and result.verdict == "passed"
         if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):
             return result
         repeated = self.run(start, cancelled, alone=True)

@@ -7,7 +7,7 @@ import re
 import textwrap
 import threading
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
@@ -22,6 +22,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
+from planc_vocabulary.result_kinds import ResultKind
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
@@ -132,10 +133,11 @@ class FindingStore:
         keywords = fault_keywords(trial)
         title = _subject(violation) + (f" through {' and '.join(keywords)}" if keywords else "")
         allowed = [("fixed-seed", "a schedule that was found, kept as it was")]
-        text = print_plan(trial, comments, allowed, title, catches=catches)
+        saved = replace(trial, must_serve=violation.kind is ResultKind.NOT_SERVING)
+        text = print_plan(saved, comments, allowed, title, catches=catches)
         if rules := self._violated_lint_rules(path, text):
             allowed += [(rule, "as it was found") for rule in rules]
-            text = print_plan(trial, comments, allowed, title, catches=catches)
+            text = print_plan(saved, comments, allowed, title, catches=catches)
         return Finding(PlanFile(path, text), violation, trial, tuple(details))
 
     def save(self, finding: Finding, replacing: Finding | None = None) -> None:

@@ -16,6 +16,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.rolled_back import FLUSH
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
@@ -85,6 +86,7 @@ class _PlanPrinter:
             yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
+        body += [f"tags {SERVES_AGAIN}"] if trial.must_serve else []
         body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]

@@ -20,6 +20,7 @@ _WITHOUT_VERDICT = {
     "error": "could not run",
     "skipped": "skipped",
 }
+_INCOMPLETE = "the hunt is inconclusive, because not every point was tried with every check"
 _CONCLUSIONS = {
     CLEAN: "nothing was found",
     INCONCLUSIVE: "the hunt is inconclusive, because not every schedule finished and passed",
@@ -115,7 +116,9 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
     for path, check in stats.known_findings.items():
         yield f"found before: {path}: `{check}` does not hold"
     if stats.only_points and exit_status(stats) == INCONCLUSIVE:
-        yield "the hunt is inconclusive, because not every point was tried with every check"
+        is_late = any(each.is_cut_short for each in stats.points)
+        advice = "; allow more time with `--for`" if is_late else ""
+        yield f"{_INCOMPLETE}{advice}"
     elif not (stats.outcomes or stats.only_points) and exit_status(stats) != FINDINGS:
         yield "no schedule has run; allow more time with `--for`"
     elif conclusion := _CONCLUSIONS.get(exit_status(stats)):

@@ -189,8 +189,10 @@ class LocalTrialExecutor:
         return admission.run(
             partial(self._execute, trial, plan, request, is_replay, on_tick),
             lambda: self.stops > is_replay or cancel(WAITING),
-            alone=is_replay or trial.script is not None,
+            # A trigger does not depend on timing, and a loop of trials may take minutes to end.
+            alone=is_replay and trial.script is None,
             may_repeat=trial.exploration is None,
+            trusts_pass=trial.script is not None,
         )
 
     def _execute(

@@ -34,6 +34,7 @@ from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
 from planc.hunt.upgrade_schedules import with_upgrades
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 SEED_RANGE = 10_000
 _VARIANT_PROBABILITY = 0.7
@@ -143,6 +144,7 @@ class TrialGenerator:
             seed=random.randrange(SEED_RANGE),
             invariants=base.invariants,
             planted_bug=self._planted_bug,
+            must_serve=_has_only_generated_faults(base, schedule),
         )
 
     def _trial_without_strategy(
@@ -170,6 +172,7 @@ class TrialGenerator:
             seed=random.randrange(SEED_RANGE),
             invariants=base.invariants,
             planted_bug=self._planted_bug,
+            must_serve=_has_only_generated_faults(base, schedule),
         )
 
     def _max_window(self) -> int:
@@ -204,6 +207,13 @@ class TrialGenerator:
             trial = Trial(low_load, (fault,), fault.end, 0, planted_bug=self._planted_bug)
             self._failovers[key] = self._calibrate(trial)
         return self._failovers.get(key)
+
+
+def _has_only_generated_faults(base: BaseScenario, schedule: Schedule) -> bool:
+    """A scenario's own faults may be meant to break a service for good."""
+    steps = tuple(each for each in base.steps if isinstance(each, n.Node))
+    has_own = any(isinstance(each, n.Fault) for each in walk(steps))
+    return not (has_own or base.upgrades or any(each.from_scenario for each in schedule))
 
 
 def with_more_load(trial: Trial) -> Trial:

@@ -169,7 +169,8 @@ def read_trial_result(
             *(f"`{each.text}`: {each.measured}" for each in undecided),
             *(each.text for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
         ),
-        has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons),
+        has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons)
+        and any(each.hold == "skipped" for each in summary.faults),
     )
 
 
@@ -240,7 +241,8 @@ def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
     if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
         # The first line names a log that the hunt does not keep.
         return ["the node's log ends with:", *failed.evidence[1:]]
-    return failed.evidence if failed.kind is ResultKind.RUNAWAY else failed.log_lines
+    is_implicit = failed.kind in (ResultKind.RUNAWAY, ResultKind.NOT_SERVING)
+    return failed.evidence if is_implicit else failed.log_lines
 
 
 def _printable(text: str) -> str:

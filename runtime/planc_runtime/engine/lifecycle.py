@@ -27,6 +27,7 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
@@ -69,6 +70,7 @@ class Lifecycle:
     crash_loops: CrashLoops
     aborts: AbortMonitor
     missed_deadlines: MissedDeadlines
+    recovery: ServiceRecovery
     reach: Reach
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
@@ -159,6 +161,8 @@ class Lifecycle:
         """Check what remains and determine the verdict. `body_end` is None after an error."""
         self.recorder.emit("scenario", phase="check")
         await self.interpreter.check_invariants()
+        if body_end is not None and self.config.options.points is None:
+            await self.recovery.check()
         unreached = [] if body_end is None else await self.reach.examine(body_end)
         await self.crash_loops.check()
         await check_hand_back(

@@ -67,6 +67,7 @@ from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
+from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.upgrades.rollouts import Rollouts
@@ -122,7 +123,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     status_probe = StatusProbe(context, user_code, commands)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
-    exits.on_violation = partial(recorder.check_failed, config.declaration.location)
+    exits.on_violation = lambda: recorder.node_exited(is_after_step=bool(faults.at_steps()))
     supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)
@@ -189,7 +190,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     final_reads = FinalReads(
         config, world, oplog, phases, client_factory, absent_keys, reserved_keys
     )
-    queue_drain = QueueDrain(config, topology, oplog, phases, client_factory)
+    queue_drain = QueueDrain(config, topology, oplog, phases, client_factory, faults)
     convergence = Convergence(topology, oplog, final_reads)
     history_checks = HistoryChecks(
         config,
@@ -352,6 +353,9 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     searches = Searches(
         config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
     )
+    recovery = ServiceRecovery(
+        config, topology, recorder, oplog, phases, faults, overload, waiter, blocks, sources
+    )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, measure_checks)
     interpreter_of: Callable[..., Interpreter] = Interpreter
     if config.options.points is not None:
@@ -360,7 +364,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         from planc_runtime.engine.points.trial_loop import TrialLoop
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
-        interpreter_of = partial(TrialLoop, probe, cross_service_checks)
+        interpreter_of = partial(TrialLoop, probe, recovery, cross_service_checks)
     elif config.options.quick_until is not None:
         from planc_runtime.engine.points.quick_checks import QuickChecks
 
@@ -399,5 +403,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
         aborts,
         missed_deadlines,
+        recovery,
         Reach(config, summary, overlap_check, restarted_nodes),
     )

@@ -65,6 +65,8 @@ class ActiveFault:
     """The statement that injected it. One statement may inject several faults."""
     since: float = 0.0
     """The time on the world's clock at which it was applied, from which its duration counts."""
+    is_at_step: bool = False
+    """Whether it was injected while a node was held at an I/O step."""
 
 
 @dataclass(slots=True)
@@ -106,6 +108,7 @@ class ActiveFaults:
         )
         injected = ActiveFault(self._next_number(), fault.kind, record, nodes, handles, fault)
         injected.since = min(starts, default=self._topology.world.now())
+        injected.is_at_step = fault.trigger is not None
         _update_evidence(injected)
         return self._register(injected)
 
@@ -130,6 +133,10 @@ class ActiveFaults:
         injected.since = self._topology.world.now()
         _update_evidence(injected)
         return injected
+
+    def at_steps(self) -> list[float]:
+        """Return the times of the faults that were injected at I/O steps."""
+        return [each.record.start for each in self.all if each.is_at_step]
 
     def miss(self, fault: Fault, why: str) -> ActiveFault:
         """Record a fault that found no target."""

@@ -62,6 +62,10 @@ class PointTrial(Record):
     moment: Moment
     target: str
     """The node that the fault hits. For a lost message, it is the server of the connection."""
+    restart: str = ""
+    """The fault that follows a disk error, so that the node has only its disk to go by."""
+    goes_on: bool = False
+    """Whether another operation precedes that restart."""
     outcome: TrialOutcome = TrialOutcome.NOT_TRIED
     reason: str = ""
     attempts: int = 0
@@ -76,8 +80,8 @@ class Assignment(Record):
     """The line of the `repeat`, each iteration of which is one trace or one trial."""
     workload: str
     """The workload that sends the one operation."""
-    warm_up: str
-    """The workload that precedes it."""
+    sequel: str
+    """The workload that follows a disk error. It is this one, or the one before it."""
     recovering: str = ""
     """The node whose recovery after the operation is explored, instead of the operation."""
     is_first_start: bool = False
@@ -100,6 +104,8 @@ class Exploration(Record):
     blind_spots: list[str] = Field(default_factory=list)
     undecided_checks: dict[str, str] = Field(default_factory=dict)
     """The checks that are inconclusive even without a fault, each with the reason."""
+    is_all_working: bool = True
+    """Whether each operation and each query of the checks works without a fault."""
     aftermath: float = 0.0
     """The seconds from the response, or from a recovered node's readiness, to the last step."""
     settling: float = 0.0

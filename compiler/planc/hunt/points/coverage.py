@@ -17,6 +17,7 @@ FAULT_NAMES = {
     "fail_fsync": "failed sync",
 }
 HUNT_ENDED = "the hunt ended first"
+NO_FAULT = "it repeats a step that was tried, or the fault model has no fault for it"
 _DECIDED = (TrialOutcome.PASSED, TrialOutcome.FAILED)
 _NAMED = 3
 """The number of steps that a statement names for one reason."""
@@ -47,6 +48,11 @@ class PointCoverage:
     @property
     def is_traced(self) -> bool:
         return self.exploration is not None and self.exploration.is_traced
+
+    @property
+    def is_cut_short(self) -> bool:
+        has_rest = not self.is_traced or bool(self.count(TrialOutcome.NOT_TRIED))
+        return has_rest and self.obstacle == HUNT_ENDED
 
     def trials_at(self, point: int) -> list[PointTrial]:
         return [each for each in self.trials if each.point == point]
@@ -83,10 +89,12 @@ class PointCoverage:
             return f"{self.name}: not traced: {self.obstacle}"
         outcomes = Counter(map(self.outcome_at, range(len(self.points))))
         covered = sum(outcomes[each] for each in _DECIDED)
-        trials = plural(self.decided_trials, "trial")
+        trials = plural(len(self.trials), "trial")
+        if self.decided_trials < len(self.trials):
+            trials = f"{self.decided_trials} of {trials}"
         text = f"{self.name}: {covered} of {plural(len(self.points), 'point')}, {trials}"
         if not self.points:
-            text = f"{self.name}: no steps were seen"
+            text = f"{self.name}: no points, because no write to a file or a connection was seen"
         if failed := self.count(TrialOutcome.FAILED):
             text += f", {failed} failed"
         gaps = "; ".join(self.gaps())
@@ -98,23 +106,32 @@ class PointCoverage:
         if known.points and not self.has_checks:
             yield "its effects (no check concerns them)"
         yield from known.blind_spots
-        by_reason: dict[str, list[Point]] = {}
-        for index, point in enumerate(known.points):
-            if self.outcome_at(index) not in _DECIDED:
-                by_reason.setdefault(self._why_uncovered(index), []).append(point)
-        yield from (f"{_listed(points)} ({reason})" for reason, points in by_reason.items())
+        by_reason: dict[str, list[PointTrial]] = {}
+        for trial in known.trials:
+            if trial.outcome not in _DECIDED and self.outcome_at(trial.point) not in _DECIDED:
+                by_reason.setdefault(self.why_undecided(trial), []).append(trial)
+        for reason, trials in by_reason.items():
+            kinds = {FAULT_NAMES[each.kind] for each in trials}
+            which = min(kinds) if len(kinds) == 1 else plural(len(trials), "trial")
+            places = [known.points[index] for index in sorted({each.point for each in trials})]
+            yield f"{_listed(places)} ({which}: {reason})"
+        if spared := [e for index, e in enumerate(known.points) if not self.trials_at(index)]:
+            yield f"{_listed(spared)} ({NO_FAULT})"
         if known.background:
             yield f"{_listed(known.background)} (the idle cluster does that too)"
         yield from (f"`{check}` ({why})" for check, why in known.undecided_checks.items())
         yield from (f"`{check}` (it fails without a fault)" for check in self.omitted_checks)
         yield from self.doubts
 
-    def _why_uncovered(self, point: int) -> str:
-        outcome = self.outcome_at(point)
-        if outcome is TrialOutcome.NOT_TRIED:
-            return self.obstacle
-        reasons = (each.reason for each in self.trials_at(point) if each.outcome is outcome)
-        return next(reasons, "no fault is tried there") or outcome.value
+    def why_undecided(self, trial: PointTrial) -> str:
+        match trial.outcome:
+            case TrialOutcome.NOT_TRIED:
+                return self.obstacle
+            case TrialOutcome.NOT_REACHED:
+                return "the step was traced, but did not come again"
+            case TrialOutcome.SKIPPED:
+                return f"skipped, because {trial.reason}"
+        return f"inconclusive, because {trial.reason}"
 
 
 _RANKS = (
@@ -128,7 +145,9 @@ _RANKS = (
 
 
 def describe_trial(trial: PointTrial, point: Point) -> str:
-    return f"{FAULT_NAMES[trial.kind]} {trial.moment} {point}"
+    text = f"{FAULT_NAMES[trial.kind]} {trial.moment} {point}"
+    more = "more load and " if trial.goes_on else ""
+    return f"{text}, then {more}a {FAULT_NAMES[trial.restart]}" if trial.restart else text
 
 
 def _listed(points: list[Point]) -> str:

@@ -31,7 +31,6 @@ from planc_runtime.results.failure_points import (
     Point,
     PointTrial,
 )
-from planc_vocabulary.hunt_faults import DISK_ERRORS
 from planc_vocabulary.io_steps import Moment
 from planc_vocabulary.operation_verbs import READING_VERBS
 
@@ -63,6 +62,8 @@ class Scripts:
         self._workloads: dict[str, n.Node] = {}
         self._warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
         self._operation = self._workload("one", subject.operation, 1)
+        # The warm-up would replace every value from before the fault, and so hide its loss.
+        self._sequel = self._operation if subject.warm_up.verb == "write" else self._warm_up
 
     def loop(
         self, known: Exploration | None, seconds: float, seed: int, *, is_flushed: bool = False
@@ -74,7 +75,7 @@ class Scripts:
         assignment = Assignment(
             loop_line=0,
             workload=self._operation.workloads[0].id,
-            warm_up=self._warm_up.workloads[0].id,
+            sequel=self._sequel.workloads[0].id,
             recovering=subject.recovering,
             is_first_start=subject.is_first_start,
             faults={node: list(kinds) for node, kinds in subject.faults},
@@ -85,6 +86,7 @@ class Scripts:
             self._trial(replace(base, settings=settings), seed),
             exploration=exploration,
             is_flushed=is_flushed,
+            must_serve=True,
         )
         loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
@@ -107,12 +109,13 @@ class Scripts:
         at_start = self._parse(f"{restart}\n{ready}") if self._subject.is_first_start else ()
         after = [*self._parse(f"crash {node}\n{restart}")] if self._subject.recovering else []
         during = () if at_start or after else (fault,)
-        if case.restarts_again or kind in DISK_ERRORS:
-            wait = "" if kind in DISK_ERRORS or at_start else f"wait until ready({node}) {bound}\n"
-            after += self._parse(
-                f"{wait}run {self._warm_up.workloads[0].id}\n"
-                f"when {node}.running {{\ncrash {node} {_FOR}\n}} else {{\nstart {node}\n}}"
-            )
+        if case.trial.restart:
+            more = f"run {self._sequel.workloads[0].id}\n" if case.trial.goes_on else ""
+            after += self._parse(more + _restart_text(case.trial.restart, node))
+        elif case.restarts_again:
+            wait = "" if at_start else f"wait until ready({node}) {bound}\n"
+            more = f"run {self._warm_up.workloads[0].id}\n"
+            after += self._parse(wait + more + _restart_text("crash", node))
         if (after or kind != "cut") and not self._plan_waits_for(node):
             after += self._parse(ready)
         # The operations before must have made their last steps, or one of those would trigger it.
@@ -125,6 +128,7 @@ class Scripts:
             schedule=(ScheduledFault(0, 0, (fault,)),),
             script=FaultScript(at_start, during, tuple(after)),
             extra_kind="" if is_claimed else kind,
+            must_serve=known.is_all_working,
         )
 
     def _trial(self, base: BaseScenario, seed: int) -> Trial:
@@ -265,6 +269,13 @@ def _is_readiness(step: n.Node) -> bool:
         case n.Eventually(condition=n.Call(function=n.Name(id="ready"))):
             return True
     return False
+
+
+def _restart_text(kind: str, node: str) -> str:
+    """A node may have exited because of a disk error."""
+    fault = FAULTS[kind].render(lambda slot: node if slot == "nodes" else "")
+    if_down = f"{fault}\n" if kind == "lose_unsynced" else ""
+    return f"when {node}.running {{\n{fault} {_FOR}\n}} else {{\n{if_down}start {node}\n}}"
 
 
 def _fault_text(case: Case) -> str:

@@ -21,6 +21,7 @@ from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.syntax import nodes as n
 from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
 from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_vocabulary.result_kinds import ResultKind
 
 _MAX_FAILURES = 3
 """The failures of one kind of fault on one node after which the rest of its trials are skipped."""
@@ -133,7 +134,9 @@ class PointsStage:
         result = self._run(trial)
         if result.violations and not result.has_missed_fault:
             plain = self._run(replace(trial, script=trial.script._replace(at_start=())))
-            if plain.violations:
+            # An operation that never works must not be blamed on the start.
+            is_unproven = result.violations[0].kind is ResultKind.NOT_SERVING and plain.doubts
+            if plain.violations or is_unproven:
                 job.coverage.obstacle = f"after a plain crash, {_describe(plain)}"
                 return False, None
             if (repeated := self._run(trial)).violations:
@@ -182,9 +185,13 @@ class PointsStage:
             if repeated.violations and not repeated.has_missed_fault:
                 last.outcome = TrialOutcome.NOT_TRIED
                 _record_failure(case.trial, known, repeated)
+                is_explained = False
                 if case.trial.kind == "lose_unsynced" and not job.is_flushed:
                     flushed = self._run(replace(trials[-1], is_flushed=True))
                     job.is_flushed = flushed.verdict == "passed"
+                    is_explained = job.is_flushed
+                if case.trial.kind == "lose_unsynced" and not is_explained:
+                    _spare_power_cuts(case.trial.target, known)
                 return trials[-1], repeated
             if repeated.verdict in UNFINISHED:
                 why = f"and {HUNT_ENDED}"
@@ -230,6 +237,13 @@ def _record_failure(failed: PointTrial, known: Exploration, result: TrialResult)
         elif is_enough and any(each is other for other in alike):
             each.outcome = TrialOutcome.SKIPPED
             each.reason = f"the same fault has failed at {_MAX_FAILURES} other points"
+
+
+def _spare_power_cuts(node: str, known: Exploration) -> None:
+    """A node that fails a power cut would also fail one after a failed sync, for that reason."""
+    for each in known.untried:
+        if (each.target, each.restart) == (node, "lose_unsynced"):
+            each.restart = "crash"
 
 
 def _starts_in_scenario(subject: Subject) -> bool:

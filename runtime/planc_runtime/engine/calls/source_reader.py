@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
@@ -12,6 +12,7 @@ from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.actions import Step
+from planc_runtime.plan.expr import describe
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.undecodable_body import Undecodable
@@ -27,19 +28,35 @@ class Unreadable:
     """True if the response said that the key does not exist."""
 
 
+class FailingQuery(NamedTuple):
+    step: Step
+    reason: str
+
+
 @dataclass(frozen=True, slots=True)
 class SourceReader:
     """Makes calls that the history does not record, so that other checks are not affected."""
 
     fanout: Fanout
     executor: CallExecutor
+    failing: dict[str, FailingQuery] = field(default_factory=dict)
+    """The queries whose last attempt returned no data, by their descriptions."""
+    answered: set[str] = field(default_factory=set)
+    """The queries that have returned data at some time."""
 
     async def read(self, step: Step) -> dict[str, Any]:
         """Return the value, or `Unreadable`, for each node that a step names."""
         try:
-            return await self.fanout.on_each_node(step, self._read_one)
+            found = await self.fanout.on_each_node(step, self._read_one)
         except (StepFailed, Inconclusive, Missing) as error:
             return {"": Unreadable(error.message)}
+        query = f"{step.describe()} on {describe(step.options.get('on'))}"
+        if errors := [e for e in found.values() if isinstance(e, Unreadable) and not e.absent]:
+            self.failing[query] = FailingQuery(step, errors[0].reason)
+        else:
+            self.failing.pop(query, None)
+            self.answered.add(query)
+        return found
 
     async def _read_one(self, step: Step) -> Any:
         first, *rest = step.arguments

@@ -36,7 +36,6 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.results.failure_points import DOWNTIME, Point, PointTrial
-from planc_vocabulary.hunt_faults import DISK_ERRORS
 
 _WINDOW = 1.2
 """Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
@@ -49,7 +48,8 @@ _QUIET, _POLL = 0.1, 0.02
 @dataclass(frozen=True, slots=True)
 class Subject:
     operation: Workload
-    warm_up: Workload
+    sequel: Workload
+    """What is sent after a disk error."""
     recovering: ClusterNode | None
 
 
@@ -80,8 +80,10 @@ class PointProbe:
 
     async def idle_steps(self) -> list[StepPattern]:
         """Return the steps that the cluster makes by itself, and for planc's own probes."""
-        # The operations before may still be causing steps.
-        await asyncio.sleep(_WINDOW)
+        # In the first window, the operations before may still be causing steps.
+        return await self._steps_of_window() and await self._steps_of_window()
+
+    async def _steps_of_window(self) -> list[StepPattern]:
         async with self._tracing("") as trace:
             await asyncio.sleep(_WINDOW)
             return list(dict.fromkeys(step.pattern for step in (await trace.read()).steps))
@@ -170,6 +172,7 @@ class PointProbe:
                     # A program can make its first step before its backend has reported the start.
                     await asyncio.wait([work], timeout=_START_TIMEOUT)
                 await self._inject(trial.kind, target)
+                self.faults.all[-1].is_at_step = True
             await armed.release(refuse=is_reached and trial.kind == "fill_disk")
             await asyncio.sleep(DOWNTIME)
             await self.faults.heal_all()
@@ -177,12 +180,19 @@ class PointProbe:
         finally:
             work.cancel()
             await armed.release()
-        if is_reached and trial.kind in DISK_ERRORS:
-            # A node may respond to a disk error by no longer writing. Only a restart shows that.
-            await self.send(subject.warm_up)
-            await self._inject("crash" if target.running else "start", target)
-            await self.faults.heal_all()
+        if is_reached and trial.restart:
+            if trial.goes_on:
+                await self.send(subject.sequel)
+            await self._restart(trial.restart, target)
         await self._until_ready(target)
+
+    async def _restart(self, kind: str, node: ClusterNode) -> None:
+        """A node may have exited because of a disk error."""
+        if node.running or kind == "lose_unsynced":
+            await self._inject(kind, node)
+            await self.faults.heal_all()
+        if not node.running:
+            await self._inject("start", node)
 
     async def _reaches(
         self, armed: ArmedTrigger, subject: Subject, work: asyncio.Future[None], patience: float

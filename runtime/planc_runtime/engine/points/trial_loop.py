@@ -23,6 +23,7 @@ from planc_runtime.engine.points.quick_checks import QuickChecks
 from planc_runtime.engine.points.trial_planning import plan_trials
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.run_block import Block
+from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.history.verdict import Result, Verdict
@@ -42,18 +43,19 @@ _MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
 
 
 class TrialLoop(QuickChecks):
-    def __init__(self, probe: PointProbe, *parts: Any) -> None:
+    def __init__(self, probe: PointProbe, recovery: ServiceRecovery, *parts: Any) -> None:
         super().__init__(*parts)
         self._probe = probe
+        self._recovery = recovery
         assert self._config.options.points is not None
         self._path = self._config.options.points
         self._state = Exploration.read(self._path)
         self._started = time.perf_counter()
-        self._warm_up: Workload | None = None
+        self._sequel: Workload | None = None
         self._idle: list[StepPattern] = []
         self._traces: list[Trace] = []
         self._trial: PointTrial | None = None
-        self._is_quick = False
+        self._is_quick = self._has_new_iteration = False
         # A small number would occur in every message, and could not mark the operation's steps.
         probe.oplog.values.following = max(probe.oplog.values.following, FIRST_ID)
 
@@ -98,9 +100,10 @@ class TrialLoop(QuickChecks):
             yield 0
             if (undecided := self._undecided()) is None:
                 return
-            self._judge(trial, undecided, is_reached=len(state.batch) > hit)
+            if not self._judge(trial, undecided, is_reached=len(state.batch) > hit):
+                break
         self._trial, self._is_quick = None, False
-        if state.batch and not state.trials[state.batch[-1]].is_patient:
+        if state.batch:
             yield 0
         state.is_verified = self._undecided() is not None
         state.write(self._path)
@@ -108,6 +111,7 @@ class TrialLoop(QuickChecks):
     def _undecided(self) -> dict[str, str] | None:
         """Return the iteration's inconclusive checks with their reasons, or None if one failed."""
         self._probe.check_exits()
+        self._has_new_iteration = True
         if self._recorder.end_scenario is None:
             return None
         results = self._recorder.summary.expectations
@@ -115,10 +119,17 @@ class TrialLoop(QuickChecks):
         results.clear()
         return undecided
 
-    def _judge(self, trial: PointTrial, undecided: dict[str, str], *, is_reached: bool) -> None:
+    def _judge(self, trial: PointTrial, undecided: dict[str, str], *, is_reached: bool) -> bool:
+        """Record the outcome of a trial, and return whether the cluster is fit for another.
+
+        The checks read the whole history, so one that is undecided would stay so.
+        """
         state = self._state
         doubts = [f"`{k}`: {v}" for k, v in undecided.items() if k not in state.undecided_checks]
-        if is_reached:
+        if is_reached and doubts and len(state.batch) > 1:
+            # An earlier trial may be the cause, so the next cluster begins with this one.
+            trial.attempts = -1
+        elif is_reached:
             trial.outcome = TrialOutcome.INCONCLUSIVE if doubts else TrialOutcome.PASSED
             trial.reason = doubts[0] if doubts else ""
         else:
@@ -130,6 +141,7 @@ class TrialLoop(QuickChecks):
                     if each.outcome is TrialOutcome.NOT_TRIED:
                         each.outcome = TrialOutcome.NOT_REACHED
         state.write(self._path)
+        return not doubts
 
     def _plan(self) -> None:
         state, probe = self._state, self._probe
@@ -139,7 +151,7 @@ class TrialLoop(QuickChecks):
         state.points, state.background, state.aftermath = selection
         is_start = bool(state.assignment.recovering) or state.assignment.is_first_start
         state.trials = plan_trials(state.points, faults, is_start=is_start)
-        state.is_traced = True
+        state.is_traced, state.is_all_working = True, self._recovery.is_all_working
         state.write(self._path)
 
     def _supported_faults(self) -> dict[str, list[str]]:
@@ -158,13 +170,26 @@ class TrialLoop(QuickChecks):
         self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Block]:
         assignment, names = self._state.assignment, [each.name for each in workloads]
-        if names == [assignment.warm_up]:
-            self._warm_up = workloads[0]
+        if names == [assignment.sequel]:
+            self._sequel = workloads[0]
         if names != [assignment.workload]:
-            return super().run(*workloads, seconds=seconds, rate=rate, until=until)
-        assert self._warm_up is not None
+            return self._once_recovered(
+                super().run(*workloads, seconds=seconds, rate=rate, until=until)
+            )
+        assert self._sequel is not None
         recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
-        return self._explore(Subject(workloads[0], self._warm_up, recovering))
+        return self._explore(Subject(workloads[0], self._sequel, recovering))
+
+    @asynccontextmanager
+    async def _once_recovered(
+        self, run: AbstractAsyncContextManager[Block]
+    ) -> AsyncIterator[Block]:
+        """A trial on its own ends with this check. Here it precedes the next iteration."""
+        if self._has_new_iteration:
+            self._has_new_iteration = False
+            await self._recovery.check(only_proven=True)
+        async with run as block:
+            yield block
 
     @asynccontextmanager
     async def _explore(self, subject: Subject) -> AsyncIterator[Block]:
@@ -177,7 +202,7 @@ class TrialLoop(QuickChecks):
         if not state.is_traced:
             await self._trace(subject)
         elif trial is not None:
-            await asyncio.sleep(self._settle + _RETRY_PAUSE * (trial.attempts - 1))
+            await asyncio.sleep(self._settle + _RETRY_PAUSE * max(0, trial.attempts - 1))
             point, patience = state.points[trial.point], _MIN_PATIENCE + 3 * state.aftermath
             async with self._probe.reaching(subject, point, trial, patience) as is_reached:
                 if is_reached:

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from planc_runtime.results.failure_points import Point, PointTrial
+from planc_vocabulary.hunt_faults import DISK_ERRORS
 from planc_vocabulary.io_steps import Moment, Verb
 
 _FIRST_REPEATS, _LAST_REPEATS = 12, 2
@@ -24,9 +25,10 @@ def plan_trials(
     callers = {each.node for each in points if each.verb is Verb.SENDS}
     trials = [
         each
-        for each in _trials(points, faults, is_start)
-        if each.kind in faults.get(each.target, ())
-        and (not is_start or each.kind in ("crash", "lose_unsynced"))
+        for trial in _trials(points, faults, is_start)
+        if trial.kind in faults.get(trial.target, ())
+        and (not is_start or trial.kind in ("crash", "lose_unsynced"))
+        for each in _with_restarts(trial, faults[trial.target])
     ]
 
     def rank(trial: PointTrial) -> tuple[bool, bool, int]:
@@ -57,6 +59,21 @@ def _trials(
         is_call = point.verb is Verb.SENDS and point.peer in nodes
         target = point.peer if is_call else point.node
         yield PointTrial(point=index, kind=_error(point.verb), moment=Moment.BEFORE, target=target)
+
+
+def _with_restarts(trial: PointTrial, allowed: Collection[str]) -> Iterator[PointTrial]:
+    """Yield a trial, or the two ways in which a disk error can come to light.
+
+    A node may acknowledge the failed operation, which its next write can repair. Or it may stop
+    writing, which a restart repairs. What a failed sync has dropped is lost only in a power cut.
+    """
+    if trial.kind not in DISK_ERRORS:
+        yield trial
+        return
+    is_sync = trial.kind == "fail_fsync"
+    restart = "lose_unsynced" if is_sync and "lose_unsynced" in allowed else "crash"
+    for goes_on in (True,) if is_sync and restart == "crash" else (False, True):
+        yield trial.model_copy(update={"restart": restart, "goes_on": goes_on})
 
 
 def _error(verb: Verb) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import PurePosixPath
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.event_log import EventLog
@@ -57,6 +58,17 @@ class Recorder:
         line, plan = self._config.line(location), self._config.declaration.plan.source
         in_plan = PurePosixPath(line.file).name == PurePosixPath(plan).name
         if wanted == ANY_CHECK or (line.number == wanted and in_plan):
+            self.end_scenario = None
+            end()
+
+    def node_exited(self, *, is_after_step: bool) -> None:
+        """Handle an unexpected exit. After a fault at a step, it ends a scenario on real servers.
+
+        The scenario has failed, and each later check would wait for that node until its bound.
+        """
+        self.check_failed(self._config.declaration.location)
+        is_real = not traits_of(self._config.options.backend).simulated
+        if is_after_step and is_real and not self.quiet and (end := self.end_scenario):
             self.end_scenario = None
             end()
 

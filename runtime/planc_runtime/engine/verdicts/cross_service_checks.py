@@ -23,6 +23,7 @@ from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
 from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -61,6 +62,8 @@ _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
 _CONCURRENCY = 4
 _REPEAT_PAUSE = 0.1
+_BUSY_PAUSE = 1.0
+"""Frequent queries would keep the nodes waiting for a CPU."""
 _REPEAT_SHARE = 0.75
 """The part of a bound in which requests are repeated. A duplicate needs the rest to appear."""
 _CRASHES = ("crash", "lose_unsynced")
@@ -92,7 +95,21 @@ class CrossServiceChecks:
             verdict = await self._appears(wanted, since, within, is_timed)
         else:
             verdict = await self._agrees(wanted, since, within, is_timed)
-        return self.unless_overloaded(verdict, since)
+        excused = self.unless_overloaded(verdict, since)
+        is_excused = excused.result is not verdict.result
+        if is_excused and is_timed and self.faults.at_steps():
+            return verdict if await self._stays_violated(wanted, since, within) else excused
+        return excused
+
+    async def _stays_violated(self, wanted: Appears | Agrees, since: float, within: float) -> bool:
+        """Give a busy host the time that it has lost, so that a finding replays there too."""
+        patience = Patience(self.overload, since, within)
+        while True:
+            is_over = patience.is_over(self.context.now())
+            verdict = await self.check_now(wanted)
+            if is_over or verdict.result is Result.PASSED:
+                return verdict.result is Result.FAILED or "suspected" in verdict.data
+            await asyncio.sleep(_BUSY_PAUSE)
 
     def unless_overloaded(self, verdict: Verdict, since: float) -> Verdict:
         """Make a failure inconclusive if a busy host may have caused it since a time."""

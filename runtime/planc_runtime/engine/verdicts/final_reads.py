@@ -67,16 +67,20 @@ class FinalReads:
         Keys that could not be read are recorded as unread, and the checker leaves them undecided.
         """
         reasons = [] if self.phases.workloads else ["no workload was run"]
+        unavailable: set[tuple[str, Client]] = set()
         for workload in self._executed_workloads():
             reader = self._reader(workload)
             if reader is None:
                 reasons.append(_unreadable(workload.client))
+                continue
+            if (workload.on.name, reader.client) in unavailable:
                 continue
             probe = (
                 _Probe() if self.reserved_keys.has_fixed_keys(workload) else await reader.probe()
             )
             if probe.error:
                 reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
+                unavailable.add((workload.on.name, reader.client))
                 continue
             written = self._written(workload)
             for node in [each.node for each in reader.endpoints] if each_node else [None]:

@@ -28,6 +28,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
 )
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
+from planc_runtime.engine.verdicts.interrupted_takes import unless_interrupted
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
     OF_LOCKS,
     with_lease_hint,
@@ -102,6 +103,8 @@ class HistoryChecks:
         if prop in OF_MESSAGES | {"ordered-per-sender"}:
             await self.queue_drain.drain()
         verdict = await self.convergence.converged(check) if reads_finals else check()
+        if prop in OF_MESSAGES:
+            verdict = unless_interrupted(verdict, self._history(wanted), self.faults.at_steps())
         passed = prop == "linearizable" and verdict.result is Result.PASSED
         if passed and lacks_survivors(self._history(wanted), faults):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)

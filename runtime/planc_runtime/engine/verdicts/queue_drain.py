@@ -19,6 +19,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.convergence_retries import CONVERGENCE, retries
+from planc_runtime.engine.verdicts.interrupted_takes import are_accounted_for
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -50,6 +52,7 @@ class QueueDrain:
     oplog: OperationLog
     phases: RunPhases
     client_factory: ClientFactory
+    faults: ActiveFaults
 
     async def drain(self) -> None:
         """Dequeue until every queue is empty and no message is missing, within a time limit."""
@@ -59,12 +62,14 @@ class QueueDrain:
                 await self._dequeue_all(consumer, consumer.endpoints, set(queue.takes), deadline)
         if not any(queue.missing() for queue, _ in self._queues()):
             return
+        if are_accounted_for(self.oplog.history, self.faults.at_steps()):
+            return
         # A message may be delayed, wait for its redelivery, or be on another node.
         async for _ in retries(self.topology, CONVERGENCE):
             incomplete = [
                 (queue, consumer) for queue, consumer in self._queues() if queue.missing()
             ]
-            if not incomplete:
+            if not incomplete or are_accounted_for(self.oplog.history, self.faults.at_steps()):
                 return
             for queue, consumer in incomplete:
                 for endpoint in consumer.endpoints:

@@ -76,6 +76,13 @@ class Decoder:
                 self.connections.listens(call)
         return None
 
+    def changes_file(self, call: Call, name: str, caller: Caller) -> bool:
+        """Return whether a call writes to or syncs an open file. Raises OSError."""
+        if name not in _ON_DESCRIPTOR:
+            return False
+        descriptor = call.arguments[WRITTEN_DESCRIPTOR.get(name, 0)]
+        return os.readlink(caller.opened(descriptor)).startswith("/")
+
     def _opening(self, name: str, caller: Caller, arguments: tuple[int, ...]) -> Attempt | None:
         flags = open_flags(caller, name, arguments)
         if not flags & (os.O_CREAT | os.O_TRUNC):

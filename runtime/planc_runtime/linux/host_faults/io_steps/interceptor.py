@@ -120,7 +120,10 @@ class StepInterceptor:
         try:
             if name in syscall_sets.READS and self._takes_read(call, name, caller):
                 return
-            attempt = self._decoder.attempt(call, name, caller)
+            # A program may fill a file of megabytes in small writes each time that it starts.
+            is_watched = self._reports or self._stops or self._freezes or self._held
+            skips = not is_watched and self._decoder.changes_file(call, name, caller)
+            attempt = None if skips else self._decoder.attempt(call, name, caller)
         except PermissionError:
             attempt = None
             if self._broker.is_waiting(call) and not _is_closed(caller, call):

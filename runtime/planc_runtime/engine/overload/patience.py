@@ -1,0 +1,25 @@
+"""A deadline that grows by the time which a busy host takes away."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.history.windows import Intervals
+
+_MAX_FACTOR, _MAX_EXTRA = 10, 60.0
+"""A host that is always busy must not keep a failure from being reported."""
+
+
+@dataclass(frozen=True, slots=True)
+class Patience:
+    overload: OverloadMonitor
+    since: float
+    seconds: float
+
+    def is_over(self, now: float) -> bool:
+        """Return whether the nodes and planc have had `seconds` in which they could run."""
+        overloaded = Intervals.union(self.overload.spans).within(self.since, now).duration
+        lost = max(overloaded, self.overload.nodes.around(self.since, now))
+        extra = min(lost, (_MAX_FACTOR - 1) * self.seconds, _MAX_EXTRA)
+        return now >= self.since + self.seconds + extra
