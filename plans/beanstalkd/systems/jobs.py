@@ -27,7 +27,8 @@ class Jobs:
         number, size = answer[1], int(answer[2])
         assert self._streams is not None
         body = await self._streams[0].readexactly(size + 2)
-        await self._ask(f"delete {number}".encode())
+        if (deleted := await self._ask(f"delete {number}".encode())) != ["DELETED"]:
+            raise RuntimeError(f"the job may still be queued: {deleted[0]}")
         return body[:-2].decode()
 
     async def close(self) -> None:

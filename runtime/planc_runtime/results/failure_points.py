@@ -15,6 +15,7 @@ from planc_runtime.results.json_record import Record, read_record, write_record
 from planc_vocabulary.io_steps import Moment, Verb
 
 _VERSION = 1
+_MAX_MARGIN = 0.5
 DOWNTIME = 0.05
 """The seconds for which the fault of a trial lasts."""
 
@@ -118,6 +119,11 @@ class Exploration(Record):
     @property
     def untried(self) -> list[PointTrial]:
         return [each for each in self.trials if each.outcome is TrialOutcome.NOT_TRIED]
+
+    @property
+    def settled_after(self) -> float:
+        """The seconds in which an operation has made its last steps, with a margin."""
+        return self.settling + min(2 * self.settling, _MAX_MARGIN)
 
     @classmethod
     def read(cls, path: Path) -> Exploration:

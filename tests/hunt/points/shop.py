@@ -7,16 +7,17 @@ import os
 import sys
 
 
-def write(path, text, *, sync=True):
+def write(path, text, *, sync=True, ignored=()):
     with path.open("w") as file:
         file.write(text)
         file.flush()
         if sync:
-            os.fsync(file.fileno())
+            with contextlib.suppress(*ignored):
+                os.fsync(file.fileno())
 
 
-def replace(path, text, *, sync_name=True):
-    write(path.with_suffix(".new"), text)
+def replace(path, text, *, sync_name=True, ignored=()):
+    write(path.with_suffix(".new"), text, ignored=ignored)
     path.with_suffix(".new").replace(path)
     if sync_name:
         directory = os.open(path.parent, os.O_RDONLY)
@@ -40,6 +41,7 @@ async def serve(node, answer):
 async def store(node):
     """Keep orders in one file, which each order and each start rewrite."""
     bugs, file, version = node.planted, node.data / "orders", node.data / "VERSION"
+    is_broken = "starts_once" in bugs and version.exists()
     if not version.exists():
         (write if "torn_version" in bugs else replace)(version, "1")
         if "unsynced_files" in bugs:
@@ -61,10 +63,16 @@ async def store(node):
         replace(node.data / "KEY", "k")
 
     async def answer(command, order=None):
+        if command == "place" and is_broken:
+            raise OSError("the store is read-only")
         if command == "place" and (order not in orders or "no_deduplication" in bugs):
             try:
+                if "stale_lock" in bugs:
+                    (node.data / "lock").touch(exist_ok=False)
                 save = write if "in_place" in bugs else replace
-                save(file, " ".join([*orders, order]))
+                ignored = [OSError] if "ignores_failed_sync" in bugs else []
+                save(file, " ".join([*orders, order]), ignored=ignored)
+                (node.data / "lock").unlink(missing_ok=True)
             except OSError:
                 if "ignores_errors" not in bugs:
                     raise

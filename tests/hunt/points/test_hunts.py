@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -38,7 +39,7 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
 
     assert done.status == 0, done.out
     heartbeats = 'api sends "GET /ping" to db, db answers "GET /ping" to api'
-    place = f"place: 8 of 8 points, 18 trials; not covered: {heartbeats} (the idle cluster"
+    place = f"place: 8 of 8 points, 21 trials; not covered: {heartbeats} (the idle cluster"
     assert place in done.out
     assert "recovery of db: 5 of 5 points, 6 trials\n" in done.out
     assert "start-up: 10 of 10 points, 11 trials" in done.out
@@ -57,6 +58,8 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
         ("compacts_in_place", 'crash db before it writes "orders"', "sim"),
         pytest.param("no_deduplication", "cut connections of db before it", "sim", marks=NIGHTLY),
         pytest.param("ignores_errors", "fill disk of db before it creates", "sim", marks=NIGHTLY),
+        pytest.param("stale_lock", "crash db before it", "sim", marks=NIGHTLY),
+        pytest.param("ignores_failed_sync", "fail fsync of db before it", "sim", marks=NIGHTLY),
         pytest.param("torn_version", 'crash db before it writes "VERSION"', "sim", marks=NIGHTLY),
         pytest.param("in_place", 'crash db before it writes "orders"', "local", marks=NIGHTLY),
     ],
@@ -71,7 +74,8 @@ def test_a_finding_names_its_step_and_is_a_regression_test(
     assert fault in words(finding)
     assert 'use "plans/shop.plan"' in words(finding)
     assert "service store" not in words(finding)
-    assert ("do not claim" in words(finding)) == (bug == "ignores_errors")
+    assert ("do not claim" in words(finding)) == bug.startswith("ignores")
+    assert ("tags serves-again" in words(finding)) == (bug == "stale_lock")
     assert 'data-outcome="failed"' in Path("reports/hunted/points/index.html").read_text()
     assert planc("run", str(finding), "--on", backend, "--plant", bug).status == 1
     assert planc("run", str(finding), "--on", backend).status == 0
@@ -84,7 +88,7 @@ def test_an_unsynced_file_of_the_start_is_named_and_hides_no_other_point(planc: 
 
     text = words(findings()[0])
     assert "it is enough to lose the writes to KEY." in text
-    assert "place: 8 of 8 points, 25 trials, 1 failed" in done.out
+    assert "place: 8 of 8 points, 28 trials, 1 failed" in done.out
 
 
 def test_a_check_that_needs_the_whole_load_is_no_finding_and_no_pass(planc: Planc) -> None:
@@ -103,3 +107,46 @@ def test_a_check_that_needs_the_whole_load_is_no_finding_and_no_pass(planc: Plan
 def test_the_stage_alone_takes_no_number_of_schedules(planc: Planc) -> None:
     done = planc("hunt", "--points", "--runs", "3")
     assert (done.status, "`--runs` has no effect" in done.err) == (2, True)
+
+
+def test_a_schedule_after_which_no_request_works_is_a_finding(planc: Planc) -> None:
+    done = planc(*HUNT, "--runs", "1", "--plant", "starts_once")
+
+    assert done.status == 1, done.out
+    [finding] = findings()
+    assert "`every request works again` did not hold" in words(finding)
+    assert planc("run", str(finding), "--plant", "starts_once").status == 1
+    assert planc("run", str(finding)).status == 0
+
+
+AT_STEPS = """
+scenario "exit" {
+  run customers for 100ms
+  exec "truncate -s 0 {db.data}/VERSION" on db
+  run customers for 500ms {
+    crash db before it writes "*" for 50ms
+  }
+  eventually within 30s ready(db)
+}
+"""
+
+
+def test_after_a_fault_at_a_step_nothing_waits_for_a_real_node_that_has_exited(
+    planc: Planc,
+) -> None:
+    plan = Path("plans/shop.plan")
+    plan.write_text(plan.read_text() + AT_STEPS)
+
+    assert planc("run", "--on", "local", "-k", "exit").status == 1
+
+    [summary] = Path("reports/shop/scenarios").glob("*/summary.json")
+    checks = [each["text"] for each in json.loads(summary.read_text())["expectations"]]
+    assert checks == ["no node ends by itself"]
+
+
+@NIGHTLY
+def test_a_correct_service_passes_its_first_start_on_real_processes(planc: Planc) -> None:
+    done = planc(*HUNT, "--points", "--on", "local")
+
+    assert done.status == 0, done.out
+    assert "start-up: 10 of 10 points" in done.out

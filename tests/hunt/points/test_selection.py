@@ -53,3 +53,19 @@ def test_each_step_gets_the_faults_that_its_node_may_get() -> None:
         ("crash", "db", "before", 1),
         ("crash", "db", "after", 1),
     ]
+
+
+def test_a_disk_error_is_followed_by_a_restart_that_can_show_its_damage() -> None:
+    points = [Point(node="db", verb=verb, label="log") for verb in ("writes", "syncs")]
+
+    def restarts(kinds: frozenset[str]) -> list[tuple[str, bool, str]]:
+        trials = plan_trials(points, {"db": kinds}, is_start=False)
+        return [(each.kind, each.goes_on, each.restart) for each in trials if each.restart]
+
+    full_disk = [("fill_disk", False, "crash"), ("fill_disk", True, "crash")]
+    assert restarts(POINT_KINDS) == [
+        *full_disk,
+        ("fail_fsync", False, "lose_unsynced"),
+        ("fail_fsync", True, "lose_unsynced"),
+    ]
+    assert restarts(POINT_KINDS - {"lose_unsynced"}) == [*full_disk, ("fail_fsync", True, "crash")]

@@ -119,7 +119,7 @@ def test_a_failure_of_the_opening_waits_for_a_point_that_explains_it(has_point: 
 def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path: Path) -> None:
     labels = ("a", "b", "<script>")
     known = Exploration(
-        assignment=Assignment(loop_line=1, workload="w", warm_up="v", faults={}, seconds=1),
+        assignment=Assignment(loop_line=1, workload="w", sequel="v", faults={}, seconds=1),
         is_traced=True,
         points=[Point(node="db", verb="writes", label=each) for each in labels],
         trials=[
@@ -132,8 +132,9 @@ def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path
     coverage = PointCoverage("place", known)
 
     assert coverage.statement() == (
-        "place: 1 of 3 points, 2 trials; not covered: TLS from api to billing; "
-        'db writes "b" (the hunt ended first); db writes "<script>" (not reached)'
+        "place: 1 of 3 points, 2 of 4 trials; not covered: TLS from api to billing; "
+        'db writes "b" (crash: the hunt ended first); '
+        'db writes "<script>" (crash: the step was traced, but did not come again)'
     )
     write_reports(tmp_path / "out", [coverage], is_required=True)
     page = (tmp_path / "out/index.html").read_text()

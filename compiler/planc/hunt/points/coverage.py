@@ -85,20 +85,22 @@ class PointCoverage:
         )
 
     def statement(self) -> str:
+        gaps = "; ".join(self.gaps()) if self.is_traced else ""
+        return f"{self.name}: {self.totals()}" + (f"; not covered: {gaps}" if gaps else "")
+
+    def totals(self) -> str:
         if not self.is_traced:
-            return f"{self.name}: not traced: {self.obstacle}"
+            return f"not traced: {self.obstacle}"
+        if not self.points:
+            return "no points, because no write of its own to a file or a connection was seen"
         outcomes = Counter(map(self.outcome_at, range(len(self.points))))
         covered = sum(outcomes[each] for each in _DECIDED)
         trials = plural(len(self.trials), "trial")
         if self.decided_trials < len(self.trials):
             trials = f"{self.decided_trials} of {trials}"
-        text = f"{self.name}: {covered} of {plural(len(self.points), 'point')}, {trials}"
-        if not self.points:
-            text = f"{self.name}: no points, because no write to a file or a connection was seen"
-        if failed := self.count(TrialOutcome.FAILED):
-            text += f", {failed} failed"
-        gaps = "; ".join(self.gaps())
-        return f"{text}; not covered: {gaps}" if gaps else text
+        text = f"{covered} of {plural(len(self.points), 'point')}, {trials}"
+        failed = self.count(TrialOutcome.FAILED)
+        return f"{text}, {failed} failed" if failed else text
 
     def gaps(self) -> Iterator[str]:
         if (known := self.exploration) is None:

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from junit_xml import TestCase, TestSuite
 
 from planc.atomic_write import write_atomically
 from planc.hunt.points.coverage import PointCoverage, describe_trial
-from planc.hunt.points.sequence_diagram import STYLE, html_text, sequence_diagram
+from planc.hunt.points.sequence_diagram import LEGEND, STYLE, html_text, sequence_diagram
 from planc_runtime.results.failure_points import TrialOutcome
 from planc_runtime.results.junit_xml_serializer import FILE_NAME, junit_document, suite_element
 
 PAGE = "index.html"
+_UNDECIDED = frozenset(TrialOutcome) - {TrialOutcome.PASSED, TrialOutcome.FAILED}
 _HEAD = f"""<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Failure points</title>
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <style>:root {{ color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }}
 body {{ margin: 2rem; }} figure {{ margin: 0; overflow-x: auto; }}{STYLE}</style>
-<h1>Failure points</h1>"""
+<h1>Failure points</h1><p>{LEGEND}</p>"""
 
 
 def write_reports(folder: Path, subjects: Sequence[PointCoverage], *, is_required: bool) -> None:
@@ -32,26 +33,29 @@ def write_reports(folder: Path, subjects: Sequence[PointCoverage], *, is_require
 
 
 def _section(coverage: PointCoverage) -> Iterator[str]:
-    yield f"<h2>{html_text(coverage.name)}</h2><p>{html_text(coverage.statement())}</p>"
+    yield f"<h2>{html_text(coverage.name)}</h2><p>{html_text(coverage.totals())}</p>"
     if coverage.points:
         yield f"<figure>{sequence_diagram(coverage)}</figure>"
     background = coverage.exploration.background if coverage.exploration else []
-    for heading, items in (
-        ("Trials that did not pass", [*_not_passed(coverage)]),
-        ("Steps of the idle cluster, which were not tried", [*map(str, background)]),
+    for heading, items, state in (
+        ("Trials that failed", [*_described(coverage, {TrialOutcome.FAILED})], " open"),
+        ("Not covered", [*coverage.gaps()], " open"),
+        ("Trials without a verdict", [*_described(coverage, _UNDECIDED)], ""),
+        ("Steps of the idle cluster", [*map(str, background)], ""),
     ):
-        if items:
-            yield f"<h3>{heading}</h3><ul>{''.join(f'<li>{html_text(e)}</li>' for e in items)}</ul>"
+        if rows := "".join(f"<li>{html_text(each)}</li>" for each in items):
+            yield f"<details{state}><summary>{heading}</summary><ul>{rows}</ul></details>"
 
 
-def _not_passed(coverage: PointCoverage) -> Iterator[str]:
-    for trial in (each for each in coverage.trials if each.outcome is not TrialOutcome.PASSED):
+def _described(coverage: PointCoverage, outcomes: Collection[TrialOutcome]) -> Iterator[str]:
+    for trial in (each for each in coverage.trials if each.outcome in outcomes):
         parts = (describe_trial(trial, coverage.points[trial.point]), trial.outcome, trial.reason)
         yield ": ".join(filter(None, parts))
 
 
 def _case(coverage: PointCoverage, is_required: bool) -> TestCase:
-    statement, details = coverage.statement(), "\n".join(_not_passed(coverage))
+    statement = coverage.statement()
+    details = "\n".join(_described(coverage, {TrialOutcome.FAILED, *_UNDECIDED}))
     case = TestCase(coverage.name, classname="failure points", stdout=statement)
     if coverage.count(TrialOutcome.FAILED):
         case.add_failure_info(statement, details, "failed")

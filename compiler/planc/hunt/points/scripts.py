@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
-from planc.hunt.fault_schedule import ScheduledFault, round_up_to_seconds
+from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.points.subjects import Subject
 from planc.hunt.sent_operations import SentOperation
@@ -119,8 +119,7 @@ class Scripts:
         if (after or kind != "cut") and not self._plan_waits_for(node):
             after += self._parse(ready)
         # The operations before must have made their last steps, or one of those would trigger it.
-        settle = 100 + round(3 * known.settling * 10) * 100
-        settle = round_up_to_seconds(settle) if settle > 1000 else settle
+        settle = 100 + round(known.settled_after * 10) * 100
         base = self._base(self._parse(f"wait {settle}ms"))
         is_claimed = kind in self._subject.model_of(node).tolerated.kinds
         return replace(

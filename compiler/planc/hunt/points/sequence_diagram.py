@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from html import escape
 
-from planc.hunt.points.coverage import FAULT_NAMES, PointCoverage
+from planc.hunt.plurals import plural
+from planc.hunt.points.coverage import FAULT_NAMES, PointCoverage, describe_trial
 from planc.markup_escaping import xml_text
 from planc_runtime.results.failure_points import Point, PointTrial, TrialOutcome
-from planc_vocabulary.io_steps import Moment
+from planc_vocabulary.io_steps import Verb
 
 CLIENT = "(client)"
-_LANE, _MARGIN, _ROW, _HEAD, _OUTCOMES = 260, 50, 30, 44, 520
+_LANE, _MARGIN, _ROW, _HEAD, _OUTCOMES = 260, 50, 30, 44, 330
 """Pixels."""
 _LONGEST_LABEL = 32
 _MARKS = {
@@ -20,6 +21,12 @@ _MARKS = {
     TrialOutcome.INCONCLUSIVE: ("untried", "?"),
 }
 _UNTRIED = ("untried", "\N{EN DASH}")
+LEGEND = (
+    "Each mark is a step at which faults are injected, on the line of the node that makes it. "
+    "\N{CHECK MARK} means that all its trials passed, \N{BALLOT X} that one failed, "
+    "? that one was inconclusive, and \N{EN DASH} that some were not tried. "
+    "Point at a mark to see its trials."
+)
 STYLE = """
 svg text { fill: currentColor; font: 12px ui-monospace, monospace; }
 svg .life { stroke: #8888; stroke-dasharray: 3 3; }
@@ -35,17 +42,21 @@ def sequence_diagram(coverage: PointCoverage) -> str:
     ends = [end for each in points for end in (each.node, _other_end(each)) if end]
     names = sorted(dict.fromkeys(ends), key=lambda name: name != CLIENT)
     lanes = {name: _MARGIN + _LANE * index for index, name in enumerate(names)}
-    right, height = _MARGIN + _LANE * len(names), _HEAD + _ROW * len(points)
+    # The client's request is no point, but the diagram would begin in the middle without it.
+    entry = next((e.node for e in points if e.verb is Verb.ANSWERS and not e.peer), None)
+    top = _HEAD + (_ROW if entry else 0)
+    right, height = _MARGIN + _LANE * len(names), top + _ROW * len(points)
     parts = [
         f'<line class="life" x1="{x}" y1="22" x2="{x}" y2="{height}"/>'
         f'<text class="name" x="{x}" y="14" text-anchor="middle">{html_text(name)}</text>'
         for name, x in lanes.items()
     ]
+    parts += _arrow("sends the request", lanes[CLIENT], lanes[entry], _HEAD + 8) if entry else ()
     for index, point in enumerate(points):
-        y, outcome = _HEAD + _ROW * index + 8, coverage.outcome_at(index)
+        y, outcome = top + _ROW * index + 8, coverage.outcome_at(index)
         style, sign = _MARKS.get(outcome, _UNTRIED)
         x, trials = lanes[point.node], coverage.trials_at(index)
-        details = "".join(f"\n{_fault(each)}: {each.outcome} {each.reason}" for each in trials)
+        details = "".join(f"\n{describe_trial(each, point)}: {each.outcome}" for each in trials)
         parts += [
             f'<g data-outcome="{style}"><title>{html_text(f"{point}{details}")}</title>',
             *_step(point, lanes, y),
@@ -66,23 +77,31 @@ def _step(point: Point, lanes: dict[str, int], y: int) -> Iterator[str]:
     start = lanes[point.node]
     end = lanes.get(_other_end(point), start)
     label = point.action
+    if len(label) > _LONGEST_LABEL and not point.verb.is_message:
+        label = point.model_copy(update={"label": point.label.rpartition("/")[2]}).action
     if len(label) > _LONGEST_LABEL:
         label = f"{label[:12]}\N{HORIZONTAL ELLIPSIS}{label[13 - _LONGEST_LABEL :]}"
     if end == start:
         yield f'<text x="{start + 14}" y="{y + 4}">{html_text(label)}</text>'
-        return
+    else:
+        yield from _arrow(label, start, end, y)
+
+
+def _arrow(label: str, start: int, end: int, y: int) -> Iterator[str]:
     barb = 7 if end < start else -7
     yield f'<path class="arrow" d="M{start} {y}H{end}m{barb} -4L{end} {y}l{barb} 4"/>'
     yield f'<text x="{min(start, end) + 14}" y="{y - 6}">{html_text(label)}</text>'
 
 
 def _summary(outcome: TrialOutcome, trials: list[PointTrial]) -> str:
-    faults = ", ".join(_fault(each) for each in trials if each.outcome is outcome)
-    return f"{outcome}: {faults}" if faults else TrialOutcome.NOT_TRIED
-
-
-def _fault(trial: PointTrial) -> str:
-    return FAULT_NAMES[trial.kind] + (" after" if trial.moment is Moment.AFTER else "")
+    deciding = [each for each in trials if each.outcome is outcome]
+    passed = sum(each.outcome is TrialOutcome.PASSED for each in trials)
+    if outcome in (TrialOutcome.FAILED, TrialOutcome.INCONCLUSIVE):
+        return f"{outcome}: {FAULT_NAMES[deciding[0].kind]} {deciding[0].moment} this step"
+    if outcome is TrialOutcome.PASSED:
+        return f"{plural(passed, 'trial')} passed"
+    rest = outcome if deciding else TrialOutcome.NOT_TRIED
+    return f"{passed} of {len(trials)} trials passed; the rest: {rest}" if passed else rest
 
 
 def html_text(text: str) -> str:

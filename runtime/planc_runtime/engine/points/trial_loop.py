@@ -234,7 +234,7 @@ class TrialLoop(QuickChecks):
     @property
     def _settle(self) -> float:
         """The seconds in which the operations before have made their last steps."""
-        return _MIN_SETTLE + 3 * self._state.settling
+        return _MIN_SETTLE + self._state.settled_after
 
     # --- checks that end as soon as they hold -----------------------------------------------------
 

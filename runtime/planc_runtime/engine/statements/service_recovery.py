@@ -22,7 +22,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner
-from planc_runtime.errors import CannotRun
+from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -99,8 +99,10 @@ class ServiceRecovery:
         """Repeat each broken request. Return how one of them still fails, or ""."""
         for workload in dict.fromkeys(each for each, _ in self._broken(healed, proven)):
             seconds = _BURST if workload.operations is None else None
-            async with self.blocks.block([workload], seconds, None):
-                pass
+            # A workload whose values have run out cannot be repeated.
+            with contextlib.suppress(StepFailed, Inconclusive):
+                async with self.blocks.block([workload], seconds, None):
+                    pass
         for query in self._failing_queries(proven):
             await self.sources.read(self.sources.failing[query].step)
         # A rare operation of a mix may not have been sent again.

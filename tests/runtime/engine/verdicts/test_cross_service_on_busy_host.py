@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.engine.overload.cpu_waits import CpuWaits
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.results.summary import Reason
@@ -63,3 +64,23 @@ def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
         "The result is inconclusive because the host was busy"
     )
     assert rest == others
+
+
+@pytest.mark.parametrize(("rows", "verdict"), [("[]", "failed"), ("[7]", "inconclusive")])
+def test_after_a_fault_at_a_step_a_busy_host_excuses_only_what_comes_late(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, rows: str, verdict: str
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "plans").mkdir()
+    body = f'" + (b"{rows:3}" if asyncio.get_running_loop().time() > began + 4 else b"[] "))'
+    shop = SHOP.replace("Length: 2", "Length: 3").replace('[]")', body)
+    start = "async def main(node):\n    global began\n    began = asyncio.get_running_loop().time()"
+    (tmp_path / "plans/shop.py").write_text(shop.replace("async def main(node):", start))
+    (tmp_path / "planc.yaml").write_text("plans: plans\n")
+    monkeypatch.setattr(CpuWaits, "around", lambda _, start, end: end - start)
+    fault = '  crash n1 after it answers "POST" for 50ms\n'
+
+    [summary] = ran(tmp_path, PLAN.replace("  call api.place", f"{fault}  call api.place"))
+
+    assert summary.verdict == verdict, summary.because
+    assert "1 missing" in summary.because
