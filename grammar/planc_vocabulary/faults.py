@@ -23,6 +23,8 @@ HOOKED_FAULTS = ("crash", "stop", "restart", "pause")
 """The faults that a hook of the same name implements on the backend `external`."""
 VERSION_CHANGES = ("upgrade", "roll_back", "rollout")
 """The statements that replace nodes and end when the new ones are ready."""
+INTERRUPTING = frozenset({"crash", "stop", "restart", "lose_unsynced", "cut"})
+"""The faults that end the operations in flight, instead of delaying them."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")

@@ -8,7 +8,9 @@ simulator had versions.
 """
 SEEKS_CONDITIONS = 3
 """The first version whose loads send bursts and return to restarted nodes."""
-CURRENT = 3
+MEETS_FAULTS = 4
+"""The first version whose loads send volleys before faults, and choose the kinds within a burst."""
+CURRENT = 4
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

@@ -13,6 +13,9 @@ from planc.cli.main import main
 from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
 
+from ..ground_truth.families.plans import plan
+from ..ground_truth.runner import run_plan
+
 pytestmark = pytest.mark.process
 
 RELEASE = Path(__file__).parent / "first_release"
@@ -46,6 +49,21 @@ def test_a_stored_module_with_a_seed_has_the_recorded_history(tmp_path, monkeypa
 
     assert digest(folder) == RECORDED[test]
     assert summary.replay.endswith("--seed 11 --simulator 1")
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
+def test_simulator_3_keeps_its_bursts(tmp_path):
+    client = """read(k) GET "/load/{k}" returns json.value
+  write(k, v) PUT "/store/{k}" json { value: v }"""
+    body = """seed 5
+  simulator 3
+  run traffic for 4s { at 1010ms crash n1 for 1s }
+  expect history is linearizable"""
+    text = plan("contended", client, "clients 6\n rate 50/s", body, nodes=2)
+    run_plan(tmp_path, text.replace("$behaviour", "healthy").replace("$expectations", ""))
+
+    [history] = tmp_path.glob("**/scenarios/*/history.jsonl")
+    assert digest(history.parent) == "200 12b75eccc9c52e18"
 
 
 FRAMING = """
@@ -83,12 +101,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 3),
-        ("", "", {"seed": 7}, 3),
+        ("", "", {}, 4),
+        ("", "", {"seed": 7}, 4),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 3),
+        ("", "seed 7", {"seed": 8}, 4),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),

@@ -17,6 +17,10 @@ CLIENT = """read(k) GET "/read/{k}" returns json.value
   mine(k) as read GET "/own/{k}" returns json.value
   swap() POST "/swap"
   whole() as read_all GET "/whole" returns json.value
+  move() POST "/move"
+  unfinished() GET "/unfinished" returns json.value
+  store(k, v) as write PUT "/store/{k}" json { value: v }
+  load(k) as read GET "/load/{k}" returns json.value
   own(k, v) flow {
     call put(k, v)
     let found = call fetch(k)
@@ -88,6 +92,70 @@ def test_bursts_also_spread_over_keys_and_over_time(tmp_path, defect, mix):
 
     assert run(tmp_path, "healthy", load, body).verdict == "passed"
     assert run(tmp_path, defect, load, body).verdict == "failed"
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_state_that_writes_share_is_found(tmp_path, seed):
+    load = "clients 6\n rate 40/s\n mix load 60%, store 40%\n keys 10 uniform"
+    body = f"seed {seed}\n simulator 4\n run traffic for 3s\n expect history is linearizable"
+
+    assert run(tmp_path, "healthy", load, body).verdict == "passed"
+    assert run(tmp_path, "mixes_bodies", load, body).verdict == "failed"
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        "at 1010ms crash n1 for 500ms",
+        "at 1010ms together { crash n1 for 500ms }",
+        "repeat every 1010ms { crash n1 for 200ms }",
+    ],
+)
+@pytest.mark.parametrize(("simulator", "verdict"), [(3, "passed"), (4, "failed")])
+def test_a_scheduled_crash_interrupts_operations(tmp_path, faults, simulator, verdict):
+    body = f"""simulator {simulator}
+  run traffic for 3s {{ {faults} }}
+  wait until ready(n1) within 2s
+  expect call api.unfinished() has value == 0"""
+
+    summary = run(tmp_path, "repairs_nothing", "clients 4\n rate 20/s\n mix move 100%", body)
+
+    assert summary.verdict == verdict, summary.because
+
+
+def test_a_pass_counts_the_interrupted_operations(tmp_path):
+    load = "clients 4\n rate 20/s\n mix load 50%, store 50%"
+    body = "run traffic for 3s { at 1010ms cut connections of n1 }\n expect history is linearizable"
+
+    summary = run(tmp_path, "healthy", load, body)
+
+    assert summary.verdict == "passed", summary.because
+    assert [each.count >= 3 for each in summary.reach if each.condition == "interrupted"] == [True]
+
+
+def test_a_measured_load_gets_no_volley(tmp_path):
+    body = "run traffic for 3s { at 1010ms cut connections of n1 }\n expect availability == 100%"
+
+    summary = run(tmp_path, "healthy", "clients 4\n rate 20/s\n mix move 100%", body)
+
+    assert summary.verdict == "passed", summary.because
+
+
+@pytest.mark.parametrize(
+    ("load", "remark"),
+    [
+        ("clients 2\n mix move 100%", "overlapped on one node"),
+        ("clients 4\n mix move 100%", None),
+        ("clients 4\n mix own 100%", "each `own` flow stays on one node"),
+    ],
+)
+def test_the_gaps_of_sticky_clients_are_named(tmp_path, load, remark):
+    body = "run traffic for 2s\n expect call api.page() has code == 200"
+
+    summary = run(tmp_path, "healthy", f"rate 20/s\n {load}", body, nodes=2)
+
+    assert summary.verdict == "passed", summary.because
+    assert [remark in each for each in summary.remarks] == [True] * bool(remark)
 
 
 def test_a_node_that_fails_after_the_fault_of_another_has_not_recovered(tmp_path):

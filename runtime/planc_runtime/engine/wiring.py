@@ -5,6 +5,7 @@ Each component receives the components that it uses, and none receives a contain
 
 from __future__ import annotations
 
+import asyncio
 from collections import Counter
 from collections.abc import Callable
 from functools import partial
@@ -22,6 +23,7 @@ from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
+from planc_runtime.engine.loads.burst_policy import sends_volleys
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
@@ -83,6 +85,7 @@ from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
+from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.queue_drain import QueueDrain
 from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
@@ -96,6 +99,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
+from planc_runtime.workloads.volleys import Volleys
 
 
 def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
@@ -270,6 +274,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     oplog.is_watched |= is_running_system and bool(
         fault_kinds_in(body) or "inject" in names_in(body)
     )
+    volleys = Volleys() if sends_volleys(config) else None
     injectors = partial(
         FaultInjector,
         topology,
@@ -281,6 +286,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         controls.fault_injected,
         upgrader,
         before_fault=inconclusive.rejected_load.withhold_fault if is_running_system else None,
+        approach=asyncio.sleep if volleys is None else volleys.approach,
     )
 
     # Start-up.
@@ -333,6 +339,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         client_factory,
         reserved_keys,
         RecoveryWatcher(context, faults, readiness),
+        volleys,
     )
     restarted_nodes = RestartedNodes(topology, oplog, phases, faults, load_runner)
     workload_values = WorkloadValues(config, world, context, phases, user_code)
@@ -399,5 +406,5 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         CrashLoops(config, topology, context, recorder, faults, exits, supervisor),
         aborts,
         missed_deadlines,
-        Reach(config, summary, overlap_check, restarted_nodes),
+        Reach(config, summary, overlap_check, restarted_nodes, Meetings(oplog, phases, faults)),
     )

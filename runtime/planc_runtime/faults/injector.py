@@ -66,7 +66,7 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
-from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.faults import FAULTS, INTERRUPTING
 
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
 
@@ -95,7 +95,9 @@ class FaultInjector:
         spawn: Spawn | None = None,
         until: float = math.inf,
         before_fault: Callable[[], Awaitable[None]] | None = None,
+        approach: Callable[[float], Awaitable[None]] = asyncio.sleep,
     ):
+        self._approach = approach
         self._before_fault = before_fault
         self._topology = topology
         self._context = context
@@ -125,6 +127,10 @@ class FaultInjector:
         if self._spawn is not None:
             self.entries.append(entry)
         return entry
+
+    async def wait_before(self, actions: Sequence[Action], seconds: float) -> None:
+        """Wait until some actions are due. The load may prepare to be interrupted by the first."""
+        await (self._approach if _interrupts(actions) else asyncio.sleep)(seconds)
 
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
@@ -266,7 +272,8 @@ class FaultInjector:
             await self._run_in_sequence(action.actions)
             _LATER_ROUND.set(True)
             # A period of zero must not starve the event loop.
-            await asyncio.sleep(max(0.001, began + period - clock()))
+            pause = max(0.001, began + period - clock())
+            await self.wait_before(action.actions if clock() + pause < self._until else (), pause)
 
     def _pick(self, action: Pick) -> list[Action]:
         rng = self._stream(action)
@@ -468,6 +475,21 @@ def is_triggered(action: Action) -> bool:
     if isinstance(action, Sequence_):
         return bool(action.actions) and all(map(is_triggered, action.actions))
     return isinstance(action, Fault) and action.trigger is not None
+
+
+def _interrupts(actions: Sequence[Action]) -> bool:
+    """Return whether actions may begin with a fault that ends the operations in flight."""
+    match next(iter(actions), None):
+        case Fault(kind=kind, trigger=None):
+            return kind in INTERRUPTING
+        case Sequence_(actions=inner) | Repeat(actions=inner) | RepeatEvery(actions=inner):
+            return _interrupts(inner)
+        case Together(actions=inner):
+            return any(_interrupts([each]) for each in inner)
+        case Pick(choices=choices):
+            return any(_interrupts(each.actions) for each in choices)
+        case _:
+            return False
 
 
 def _is_rolling(fault: Fault) -> bool:

@@ -78,7 +78,7 @@ class Reached(Record):
     """How often the run produced a condition that some bugs need."""
 
     condition: str
-    """"overlap" of conflicting operations, or an answer of a "restarted" node."""
+    """An "overlap" on a key, an "interrupted" operation, or an answer of a "restarted" node."""
     node: str = ""
     count: int
     text: str

@@ -9,8 +9,10 @@ following operation is due.
 from __future__ import annotations
 
 import itertools
+from collections import defaultdict, deque
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from statistics import median
+from typing import Literal, NamedTuple
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -37,6 +39,8 @@ class _Style(NamedTuple):
     stagger: float = 0.0
     """The part of an operation's duration over which the others begin."""
     reads_lead: bool = False
+    followers: Literal["drawn", "twins", "opposites"] = "drawn"
+    """Twins are of the leader's kind. Opposites read what it changes."""
 
 
 _TOGETHER, _SPREAD = _Style(same_key=True), _Style(same_key=False, reads_lead=True)
@@ -50,6 +54,16 @@ _STYLES = (
 """Simultaneous writes lose updates. A read within a write sees half of it, a write within a read
 leaves a stale cache, and operations on different keys meet in state that requests share.
 """
+_CHOSEN_KINDS = (
+    _Style(same_key=False, followers="twins"),
+    _TOGETHER,
+    _Style(same_key=True, stagger=0.85, followers="opposites"),
+)
+"""The mix seldom brings the kinds that these need: two writes in one handler, or reads at each
+stage of a write.
+"""
+_TIMED = 5
+"""The number of recent leaders of a kind from which its usual duration is taken."""
 
 
 @dataclass(slots=True)
@@ -89,7 +103,11 @@ class Bursts:
         self._open: list[GeneratedOperation] = []
         self._leader = Member(0, 0.0, in_flight=False)
         self._size = self._wait = self._followers = self._owed_alone = 0
-        self._styles = itertools.cycle(_STYLES if generator.changes_data else (_SPREAD,))
+        styles = _STYLES + _CHOSEN_KINDS * shape.chooses_kinds
+        self._styles = itertools.cycle(styles if generator.changes_data else (_SPREAD,))
+        self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
+        self.owed_to_volley = 0
+        """The number of next operations that belong to a volley. See `workloads.volleys`."""
         self._style, self._next_style = _SPREAD, next(self._styles)
         self.pause = 0.0
         """Seconds after which the next operation of the open burst should follow."""
@@ -98,6 +116,13 @@ class Bursts:
     def wants_more(self) -> bool:
         """Whether the next operation would join a burst if it were sent now."""
         return 0 < len(self._open) < self._size and self._leader.in_flight
+
+    def volley_duration(self) -> float:
+        """Return the usual seconds of the slowest kind of operation that a volley sends."""
+        return max((self._duration(kind.name) for kind in self._generator.interruptible), default=0)
+
+    def _duration(self, kind: str) -> float:
+        return median(self._durations[kind] or [0.0])
 
     def admit(self, advance: float) -> bool:
         """Return whether the next operation may be sent this many seconds early."""
@@ -109,10 +134,17 @@ class Bursts:
 
     def next(self, process: int, now: float) -> tuple[GeneratedOperation, Member | None]:
         """Return the next operation of a process, and its record if it belongs to a burst."""
+        if self.owed_to_volley:
+            self.owed_to_volley -= 1
+            return self._generator.to_interrupt(process), None
         if self.wants_more:
             return self._follower(process, now)
+        if self._open and self._leader.seconds:
+            self._durations[self._open[0][0].name].append(self._leader.seconds)
         overwrites = sum(kind.meaning.verb in _OVERWRITES for kind, _ in self._open)
         self._owed_alone += overwrites if overwrites > 1 and self._shares_key else 0
+        if self._shape.reads_back and len(self._open) > 1:
+            self._generator.read_soon(self._open)
         self._open = []
         op, is_free = self._generator.draw(process)
         reads = op[0].meaning.verb in READING_VERBS
@@ -123,7 +155,8 @@ class Bursts:
             return op, None
         self._style, self._next_style = self._next_style, next(self._styles)
         self._size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
-        self.pause = self._style.stagger * self._leader.seconds / (self._size - 1 or 1)
+        seconds = self._duration(op[0].name) if self._shape.chooses_kinds else self._leader.seconds
+        self.pause = self._style.stagger * seconds / (self._size - 1 or 1)
         self._open, self._leader = [op], Member(process, now)
         self._wait = _SPARSE if self._shape.measured else 1
         self._log.contends |= self._shares_key and not reads
@@ -139,10 +172,12 @@ class Bursts:
             # A lost update needs two writes, which a mix of mostly reads would seldom bring.
             changes = self._open[0][0].meaning.verb not in READING_VERBS
             self._followers += changes
-            twin = changes and self._followers % 2 == 1
-            op = self._generator.rival(self._open[0], process, twin=twin)
+            opposite = self._style.followers == "opposites"
+            twin = changes and self._followers % 2 == 1 and not opposite
+            op = self._generator.rival(self._open[0], process, twin=twin, opposite=opposite)
         else:
-            op = self._generator.neighbour(self._open, process)
+            twin = self._style.followers == "twins"
+            op = self._generator.neighbour(self._open, process, twin=twin)
         self._open.append(op)
         member = Member(process, now)
         if self._shape.measured:

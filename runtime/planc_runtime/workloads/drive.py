@@ -17,8 +17,9 @@ import math
 import random
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AbstractContextManager, asynccontextmanager, nullcontext
 from contextvars import Context
+from functools import partial
 from typing import Any
 
 from planc_runtime.history.history import History
@@ -29,6 +30,7 @@ from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.precise_timer import PreciseTimer
 from planc_runtime.workloads.spec import LoadSpec, Ramp
+from planc_runtime.workloads.volleys import Volleys, VolleySource
 
 BACK_OFF = 0.01
 """Seconds that a closed-loop client waits after a failure. A dead cluster refuses immediately,
@@ -49,6 +51,7 @@ async def drive(
     seconds: float | None,
     until: asyncio.Future[float] | None = None,
     homings: Sequence[ReturnsHome | None] = (),
+    volleys: Volleys | None = None,
 ) -> LoadStats:
     """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
@@ -74,7 +77,8 @@ async def drive(
         try:
             if isinstance(scheduler, OpenLoop) and spec.rate is not None:
                 pace = scheduler.pace(spec.rate, began, seconds)
-                await (pace if until is None else _run_until(until, pace))
+                with scheduler.sending(volleys):
+                    await (pace if until is None else _run_until(until, pace))
             await done
         finally:
             done.cancel()
@@ -190,6 +194,8 @@ class OpenLoop:
         self._time_of: Callable[[int], float] = lambda done: math.inf
         self._early = self._hurried = 0
         """The operations that were sent early and are not yet due, and the number of all."""
+        self._added = 0
+        """The operations of volleys, which are outside the schedule."""
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
@@ -255,7 +261,7 @@ class OpenLoop:
 
     def hurry(self, bursts: Bursts, now: float) -> None:
         """See `Scheduler`."""
-        due = self._time_of(self._run.load.offered)
+        due = self._time_of(self._run.load.offered - self._added)
         if self._due or not self._idle or not now < due < math.inf or not bursts.admit(due - now):
             return
         self._run.load.offered += 1
@@ -266,6 +272,22 @@ class OpenLoop:
         place = self._hurried % len(self._idle)
         self._idle[place].wake()
         del self._idle[place]
+
+    def sending(self, volleys: Volleys | None) -> AbstractContextManager[None]:
+        """Send volleys in this context, unless the plan fixes the number of operations."""
+        bursts = self._run.bursts
+        if volleys is None or bursts is None or self._run.spec.limit is not None:
+            return nullcontext()
+        send_one = partial(self._add_one, bursts)
+        return volleys.sent_by(VolleySource(self._clients, bursts.volley_duration, send_one))
+
+    def _add_one(self, bursts: Bursts) -> None:
+        if self._idle and not self._due and not self._stopped:
+            bursts.owed_to_volley += 1
+            self._added += 1
+            self._run.load.offered += 1
+            self._due.append(self._run.clock())
+            self._idle.popleft().wake_now()
 
     def _finish_if_idle(self) -> None:
         run = self._run

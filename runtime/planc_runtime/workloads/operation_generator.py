@@ -10,6 +10,7 @@ import itertools
 import random
 import time
 from bisect import bisect_right
+from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
@@ -37,6 +38,11 @@ _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""
 _REDRAWS = 100
 """Attempts to draw a key that a burst does not use yet."""
+_MOST_BORROWED = 3
+"""The turns that a reading kind may take in advance. More would distort a mix with few reads."""
+_MOST_UNREAD = 4
+_TAKING = frozenset({"dequeue", "pop", "delete", "remove", "acquire", "release", "renew"})
+"""An unknown outcome of one of these excuses a loss, or leaves a lock held."""
 
 
 class OperationGenerator:
@@ -62,6 +68,7 @@ class OperationGenerator:
         )
         self._borrowed: dict[str, list[OperationKind]] = {}
         """The kinds that twins have displaced, by the name of the twin's kind."""
+        self._unread: deque[Any] = deque(maxlen=_MOST_UNREAD)
         self._known: dict[str, Any] = {}
         self._sequences: dict[int, Iterator[int]] = {}
         shares = list(itertools.accumulate(spec.mix.values()))
@@ -73,6 +80,10 @@ class OperationGenerator:
         """Returns the kind of the next operation."""
         self._by_verb = {k.meaning.verb: k for k in reversed(kinds) if spec.mix[k.name]}
         self.changes_data = not READING_VERBS.issuperset(self._by_verb)
+        used = [kind for kind in kinds if spec.mix[kind.name]]
+        self._reading = [kind for kind in used if kind.meaning.verb in READING_VERBS]
+        self.interruptible = [k for k in used if k.meaning.verb not in READING_VERBS | _TAKING]
+        """The kinds that change data, and whose interruption leaves the history decidable."""
         self._elements: ReservedElements | None = None
         self._rules = list(self._rules_for(spec, clock))
         swaps = any("old" in k.meaning.roles for k in kinds)
@@ -91,17 +102,35 @@ class OperationGenerator:
 
     def draw(self, process: int) -> tuple[GeneratedOperation, bool]:
         """Like `next`, and return whether others may use its key, which no rule has chosen."""
-        kind = self._repaid_kind()
-        op = kind, kind.arguments(process)
+        op = self._steered(self._repaid_kind(), process)
         adjusted = self._adjusted(op, process)
         return adjusted, key_of(adjusted) == key_of(op)
 
-    def rival(self, leader: GeneratedOperation, process: int, *, twin: bool) -> GeneratedOperation:
-        """Return an operation on the keys of another. A twin is also of the same kind."""
-        kind = self._repaid_kind()
-        if twin and kind is not leader[0]:
-            self._borrowed.setdefault(leader[0].name, []).append(kind)
-            kind = leader[0]
+    def read_soon(self, burst: Sequence[GeneratedOperation]) -> None:
+        """Have the next reads look at what a burst changed, before a write hides the damage."""
+        keys = (key_of(op) for op in burst if op[0].meaning.verb not in READING_VERBS)
+        if self._spec.keys.distribution not in IN_TURN:
+            self._unread.extend(key for key in keys if key is not None and key not in self._unread)
+
+    def _steered(self, kind: OperationKind, process: int) -> GeneratedOperation:
+        op = kind, kind.arguments(process)
+        reads_key = kind.meaning.verb == "read" and kind.meaning.key is not None
+        return with_key(op, self._unread.pop()) if reads_key and self._unread else op
+
+    def to_interrupt(self, process: int) -> GeneratedOperation:
+        """Return an operation of an `interruptible` kind."""
+        kind = self._rng.choice(self.interruptible)
+        return self._adjusted((kind, kind.arguments(process)), process)
+
+    def rival(
+        self, leader: GeneratedOperation, process: int, *, twin: bool, opposite: bool = False
+    ) -> GeneratedOperation:
+        """Return an operation on the keys of another. A twin is of its kind; an opposite reads."""
+        wanted = leader[0] if twin else None
+        if opposite and self._reading:
+            wanted = self._rng.choice(self._reading)
+            wanted = wanted if len(self._borrowed.get(wanted.name, ())) < _MOST_BORROWED else None
+        kind = self._borrowed_kind(wanted)
         keys = _keys_of(leader)
         if not keys:
             op = kind, kind.arguments(process)
@@ -115,16 +144,27 @@ class OperationGenerator:
             op = rule.adjust_rival(op, process)
         return op
 
-    def neighbour(self, others: Sequence[GeneratedOperation], process: int) -> GeneratedOperation:
+    def neighbour(
+        self, others: Sequence[GeneratedOperation], process: int, *, twin: bool = False
+    ) -> GeneratedOperation:
         """Return an operation on a key that some other operations do not use, if there is one."""
-        kind, taken = self._repaid_kind(), {key_of(each) for each in others} - {None}
-        op = kind, kind.arguments(process)
+        kind = self._borrowed_kind(others[0][0] if twin else None)
+        taken = {key_of(each) for each in others} - {None}
+        op = self._steered(kind, process)
         may_redraw = self._spec.keys.distribution not in IN_TURN
         for _ in range(_REDRAWS if may_redraw else 0):
             if key_of(op) not in taken:
                 break
             op = with_key(op, self._keys.draw(for_write=True))
         return self._adjusted(op, process)
+
+    def _borrowed_kind(self, wanted: OperationKind | None) -> OperationKind:
+        """Draw a kind, or give its turn to the wanted one, which pays it back later."""
+        kind = self._repaid_kind()
+        if wanted is None or kind is wanted:
+            return kind
+        self._borrowed.setdefault(wanted.name, []).append(kind)
+        return wanted
 
     def _repaid_kind(self) -> OperationKind:
         """Draw a kind. One that a twin has borrowed yields its turn, which keeps the mix."""

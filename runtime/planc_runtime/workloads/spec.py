@@ -129,6 +129,10 @@ class BurstShape:
     """False if they must use different keys."""
     measured: bool
     """True if the scenario has measures. Bursts are then rare pairs, which can be corrected."""
+    chooses_kinds: bool = True
+    """False for the styles of simulator 3, whose pinned seeds keep their histories."""
+    reads_back: bool = False
+    """True if the next reads go to the keys that a burst has changed."""
 
 
 Grants = dict[Hashable, deque[Any]]

@@ -73,6 +73,25 @@ class Contended(Service):
     async def on_whole(self, _):
         return Status(500) if self.has("tears") and self.sold else 0
 
+    async def on_move(self, _):
+        """Write two halves, between which a crash can fall."""
+        await asyncio.sleep(WORK)
+        self.record("begun", 1)
+        await asyncio.sleep(WORK / 2)
+        self.record("ended", 1)
+
+    async def on_unfinished(self, _):
+        steps = Counter(key for key, _ in self.recorded())
+        return steps["begun"] - steps["ended"] if self.has("repairs_nothing") else 0
+
+    async def on_store(self, key, value):
+        self.values["body"] = value
+        await asyncio.sleep(WORK)
+        self.values[key] = self.values["body"] if self.has("mixes_bodies") else value
+
+    async def on_load(self, key):
+        return self.values.get(key)
+
     async def on_put(self, key, value):
         self.values["all" if self.has("shares_state") else key] = value
         await asyncio.sleep(WORK)

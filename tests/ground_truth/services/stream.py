@@ -81,6 +81,9 @@ class Topics(Service):
         if self.has("skips_for_one") and subscriber == 1 and 3 in order:
             self.expose()
             order.remove(3)
+            # Otherwise a subscriber that reconnects before the next message would still get it.
+            writer.write(b"id: 4\n\n")
+            number = 4
         if self.has("reverses") and number > 3:
             await asyncio.sleep(0.3)
             order = list(range(number, len(log)))[::-1]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -10,12 +12,13 @@ from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
-from planc_vocabulary.simulator_versions import SEEKS_CONDITIONS
+from planc_vocabulary.simulator_versions import MEETS_FAULTS, SEEKS_CONDITIONS
 
 _PROPERTIES = frozenset({"is_", "no_acknowledged_write_is_lost"})
 _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
 """The names by which a generated module examines what the operations have done."""
 _MEASURES = frozenset(row.function or "measure" for row in MEASURES.values() if not row.of_nodes)
+_RECOVERY = frozenset({"recovery"})
 _SIZE = 4
 """A race for the last item needs a burst at that moment, so most operations are in one."""
 _CLOSED_LOOP_OPERATIONS = 1000
@@ -24,8 +27,18 @@ _CLOSED_LOOP_OPERATIONS = 1000
 
 def seeks_conditions(config: ScenarioConfig) -> bool:
     """Return whether loads may send bursts and return to nodes. A pinned seed keeps its history."""
+    return _is_at_least(SEEKS_CONDITIONS, config)
+
+
+def sends_volleys(config: ScenarioConfig) -> bool:
+    """Return whether loads may add operations before a fault, which only `recovery` ignores."""
+    measures = _MEASURES.intersection(names_in(config.declaration.body))
+    return _is_at_least(MEETS_FAULTS, config) and measures <= _RECOVERY
+
+
+def _is_at_least(wanted: int, config: ScenarioConfig) -> bool:
     version = simulator_version(config.declaration, config.options)
-    return version is None or version >= SEEKS_CONDITIONS
+    return version is None or version >= wanted
 
 
 def burst_shape(
@@ -38,11 +51,14 @@ def burst_shape(
     shows_races = bool(checked_flows) or not names.isdisjoint(_OF_DATA | ERROR_MEASURES)
     if spec.clients < 2 or not seeks_conditions(config) or (measured and not shows_races):
         return None
+    is_current = _is_at_least(MEETS_FAULTS, config)
+    # Reads of fresh data would distort latency and staleness.
+    reads_back = is_current and _MEASURES.intersection(names) <= _RECOVERY | ERROR_MEASURES
+    shape = partial(BurstShape, measured=measured, chooses_kinds=is_current, reads_back=reads_back)
     if any(_reads_own_value(spec, name) for name in checked_flows):
-        size = min(_SIZE, spec.clients, spec.keys.count)
-        return BurstShape(size, same_key=False, measured=measured)
+        return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
-    return BurstShape(min(_SIZE, spec.clients), same_key=same_key, measured=measured)
+    return shape(min(_SIZE, spec.clients), same_key=same_key)
 
 
 def _reads_own_value(spec: LoadSpec, flow: str) -> bool:

@@ -22,6 +22,7 @@ from planc_runtime.workloads.drive import drive
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.unique_counter import UniqueCounter
+from planc_runtime.workloads.volleys import Volleys
 
 
 class LoadClient(NamedTuple):
@@ -45,6 +46,7 @@ class LoadWorker:
     """None if the clients never return to a node."""
     start: asyncio.Barrier | None = None
     """The barrier at which a block waits until the clients of all its loads are connected."""
+    volleys: Volleys | None = None
     _homings: list[Homing] = field(default_factory=list, init=False)
 
     @property
@@ -116,4 +118,5 @@ class LoadWorker:
             seconds=seconds,
             until=until,
             homings=self._homings,
+            volleys=self.volleys,
         )

@@ -41,6 +41,7 @@ from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
+from planc_runtime.workloads.volleys import Volleys
 from planc_vocabulary import limits
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
@@ -66,6 +67,7 @@ class LoadRunner:
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher
+    volleys: Volleys | None
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
@@ -134,7 +136,7 @@ class LoadRunner:
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
-            worker = replace(worker, recoveries=recoveries, start=start)
+            worker = replace(worker, recoveries=recoveries, start=start, volleys=self.volleys)
             load = await self._drive(workload.client, worker, parts, seconds, until)
         return replace(load, nodes=names)
 

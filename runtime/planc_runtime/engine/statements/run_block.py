@@ -78,7 +78,7 @@ class BlockTasks:
         task.add_done_callback(lambda done: self._tasks.pop(done, None))
 
     async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
-        await asyncio.sleep(begin)
+        await self.injector.wait_before(actions, begin)
         for action, entry in zip(actions, entries, strict=True):
             self._recorder.emit_step(action.location, action.describe())
             await self.injector.perform(action, entry)

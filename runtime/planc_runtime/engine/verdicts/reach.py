@@ -11,6 +11,7 @@ from planc_runtime.engine.loads.burst_policy import seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.history.verdict import Result, Verdict
@@ -70,6 +71,7 @@ class Reach:
     summary: ScenarioSummary
     overlaps: OverlapCheck
     restarted_nodes: RestartedNodes
+    meetings: Meetings
 
     async def examine(self, body_end: float) -> list[Reason]:
         """Examine a run after its last expectation, and return why it cannot pass."""
@@ -81,7 +83,10 @@ class Reach:
         is_checked = any(OVERLAPS in each.data for each in expectations)
         self.summary.reach = [
             *self.overlaps.counts(is_checked=is_checked),
+            *(self.meetings.counts() if is_checked else ()),
             *self.restarted_nodes.counts(),
         ]
         self.summary.remarks += self.restarted_nodes.remarks()
+        if is_required and not has_failed:
+            self.summary.remarks += self.meetings.remarks()
         return list(self.restarted_nodes.reasons()) if is_required else []

@@ -1,0 +1,57 @@
+"""Volleys: operations that are sent just before a scheduled fault, so that it interrupts them.
+
+A fast service under an even load is idle nearly all the time. A crash would then never fall between
+two steps of an operation, and a lost connection would never cause a retry.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+_SIZE = 8
+_LONGEST_LEAD = 0.25
+"""Seconds before a fault at which a volley may begin."""
+
+
+@dataclass(frozen=True, slots=True)
+class VolleySource:
+    """A running load that can send volleys."""
+
+    clients: int
+    duration: Callable[[], float]
+    """Returns the usual seconds of the operations that it would send, or 0 if none is known."""
+    send_one: Callable[[], None]
+
+
+@dataclass(slots=True)
+class Volleys:
+    """The running loads of a scenario, as its faults see them."""
+
+    _sources: list[VolleySource] = field(default_factory=list)
+
+    @contextmanager
+    def sent_by(self, source: VolleySource) -> Iterator[None]:
+        self._sources.append(source)
+        try:
+            yield
+        finally:
+            self._sources.remove(source)
+
+    async def approach(self, seconds: float) -> None:
+        """Wait for a fault's time, at which each operation of a volley is at another stage."""
+        loop = asyncio.get_running_loop()
+        due = loop.time() + seconds
+        await asyncio.sleep(max(0.0, seconds - _LONGEST_LEAD))
+        timers = []
+        for source in self._sources:
+            lead, size = min(source.duration(), due - loop.time()), min(source.clients, _SIZE)
+            times = [due - lead * (place + 0.5) / size for place in range(size if lead > 0 else 0)]
+            timers += [loop.call_at(each, source.send_one) for each in times]
+        try:
+            await asyncio.sleep(max(0.0, due - loop.time()))
+        finally:
+            for timer in timers:
+                timer.cancel()
