@@ -39,6 +39,7 @@ _NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
 """The limits on the runs that look for the files whose loss matters."""
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
+_PASSING_SHARE = 0.3
 _NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
 
@@ -195,7 +196,9 @@ class _Confirmation:
         return result.reproduced(self._violation) is not None
 
     def _attempt(self, trial: Trial, plan: PlanFile | None, reserve: int = 0) -> TrialResult:
-        if not self._confirmer.has_time(self._result.seconds * (1 + reserve)):
+        # A failure at a step is slow because its check waits in vain. Its controls are not.
+        share = _PASSING_SHARE if self._is_triggered and trial != self._trial else 1.0
+        if not self._confirmer.has_time(self._result.seconds * (share + reserve)):
             return TrialResult(NOT_STARTED)
         try:
             return self._confirmer.run(replace(trial, stop_at=self._violation.check), plan)

@@ -245,13 +245,17 @@ class Search:
 
     def _run(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
         limit, started = self.budget.silence_limit(), time.monotonic()
-        is_silent = False
+        is_silent = has_begun = False
 
         def cancel(seconds: float) -> bool:
-            nonlocal is_silent, started
+            nonlocal is_silent, has_begun, started
             if seconds == WAITING:
                 started = time.monotonic()
-                return not self._has_time(self.budget.slowest if finding is None else 0.0)
+                is_schedule = finding is None and not trial.is_at_points
+                return not self._has_time(self.budget.slowest if is_schedule else 0.0)
+            if seconds and not has_begun:
+                # The first run waits for the fork server, which no later run has to do.
+                has_begun, started = True, max(started, time.monotonic() - seconds)
             is_silent = seconds > limit
             return is_silent or not self._has_time(0.0)
 
