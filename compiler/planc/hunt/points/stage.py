@@ -42,6 +42,8 @@ class Job:
     has_needed_patience: bool = False
     is_flushed: bool = False
     """Set when a file that start-up leaves unsynced has failed a power cut. It would fail all."""
+    losing_nodes: set[str] = field(default_factory=set)
+    """The nodes that have failed a power cut for another reason."""
 
 
 class PointsStage:
@@ -185,13 +187,8 @@ class PointsStage:
             if repeated.violations and not repeated.has_missed_fault:
                 last.outcome = TrialOutcome.NOT_TRIED
                 _record_failure(case.trial, known, repeated)
-                is_explained = False
-                if case.trial.kind == "lose_unsynced" and not job.is_flushed:
-                    flushed = self._run(replace(trials[-1], is_flushed=True))
-                    job.is_flushed = flushed.verdict == "passed"
-                    is_explained = job.is_flushed
-                if case.trial.kind == "lose_unsynced" and not is_explained:
-                    _spare_power_cuts(case.trial.target, known)
+                if case.trial.kind == "lose_unsynced":
+                    self._examine_power_cut(job, case.trial.target, trials[-1], known)
                 return trials[-1], repeated
             if repeated.verdict in UNFINISHED:
                 why = f"and {HUNT_ENDED}"
@@ -205,6 +202,18 @@ class PointsStage:
         reason = f"{describe_trial(last, known.points[last.point])}: {last.reason}"
         self._unresolved.add("unconfirmed", trials[0], reason)
         return None
+
+    def _examine_power_cut(self, job: Job, node: str, failed: Trial, known: Exploration) -> None:
+        """Keep the cause of a failed power cut from failing the node's later trials too."""
+        if node in job.losing_nodes:
+            return
+        if not job.is_flushed and self._run(replace(failed, is_flushed=True)).verdict == "passed":
+            job.is_flushed = True
+            return
+        job.losing_nodes.add(node)
+        for each in known.untried:
+            if (each.target, each.restart) == (node, "lose_unsynced"):
+                each.restart = "crash"
 
 
 def _suspects(batch: Sequence[PointTrial], known: Exploration) -> Iterator[Case]:
@@ -237,13 +246,9 @@ def _record_failure(failed: PointTrial, known: Exploration, result: TrialResult)
         elif is_enough and any(each is other for other in alike):
             each.outcome = TrialOutcome.SKIPPED
             each.reason = f"the same fault has failed at {_MAX_FAILURES} other points"
-
-
-def _spare_power_cuts(node: str, known: Exploration) -> None:
-    """A node that fails a power cut would also fail one after a failed sync, for that reason."""
-    for each in known.untried:
-        if (each.target, each.restart) == (node, "lose_unsynced"):
-            each.restart = "crash"
+    # The same fault is likely to fail again for the same reason, so the others go first.
+    waiting = {id(each) for each in alike if each.outcome is TrialOutcome.NOT_TRIED}
+    known.trials.sort(key=lambda each: id(each) in waiting)
 
 
 def _starts_in_scenario(subject: Subject) -> bool:
