@@ -25,6 +25,8 @@ func main() {
 NODE = """const error = Object.assign(new Error("REASON"), { code: "E", errno: 2, path: "/data/x" })
 function open(depth) { if (depth) open(depth - 1); else throw error }
 setTimeout(() => open(20))"""
+NODE_EVENT = """const socket = new (require("net").Socket)()
+setTimeout(() => socket.destroy(Object.assign(new Error("REASON"), { code: "E" })))"""
 JAVA = """class Main {
     static void open(int depth) { if (depth > 0) open(depth - 1); throw new Error("REASON"); }
     public static void main(String[] arguments) {
@@ -60,6 +62,7 @@ SLOW = pytest.mark.nightly
         ("main.py", PYTHON, f"{sys.executable} main.py"),
         ("main.py", "raise OSError('REASON')", f"{sys.executable} main.py"),
         ("main.js", NODE, "node main.js"),
+        ("main.js", NODE_EVENT, "node main.js"),
         ("main.c", C, "gcc main.c && ./a.out"),
         pytest.param("main.go", GO, "go run main.go fatal", marks=SLOW),
         pytest.param("main.go", GO, "go run main.go panic", marks=SLOW),
@@ -82,6 +85,12 @@ def test_the_reason_is_found(tmp_path: Path, file: str, source: str, command: st
     assert REASON in (end.exception or end.message), log.read_text()[-3000:]
     assert any(REASON in line for line in end.lines)
     assert len(end.lines) == TAIL
+
+
+def test_the_report_of_a_package_manager_is_not_the_reason(tmp_path: Path) -> None:
+    log = tmp_path / "log"
+    log.write_text(f"{REASON}\nnpm ERR! code ELIFECYCLE\nnpm ERR!\nnpm error command failed\n")
+    assert read_end(log, tmp_path).message == REASON
 
 
 def test_a_message_after_a_handled_exception_is_the_reason(tmp_path: Path) -> None:
