@@ -115,7 +115,9 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
         reason = _without_repeated_failure(outcome.because, failures).replace("\n", "\n    ")
         # An exit that the plan allows is only context, so it follows the failures.
-        is_allowed_exit = reason.startswith("node ") and "`mortal`" in reason.partition("\n")[0]
+        exits = summary.exits if summary else ()
+        is_allowed_exit = any(e.cause and reason.startswith(f"node {e.node} exited") for e in exits)
+        is_allowed_exit &= bool(failures)
         reason, background = ("", reason) if is_allowed_exit else (reason, "")
         _print(console, f"  {outcome.verdict}{': ' if reason else ''}{reason}", 4, style)
         for failure in failures:
