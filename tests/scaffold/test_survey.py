@@ -4,6 +4,7 @@ rely on.
 
 from __future__ import annotations
 
+import json
 import socket
 import threading
 import uuid
@@ -15,16 +16,18 @@ from typing import Any
 
 import pytest
 import uvicorn
-from fastapi import FastAPI, Form, HTTPException
-from fastapi.responses import HTMLResponse, RedirectResponse
+from fastapi import Cookie, FastAPI, Form, Header, HTTPException, Response
+from fastapi.responses import HTMLResponse, JSONResponse, RedirectResponse
 from pydantic import BaseModel, Field
 
 from planc.cli.main import main
 from planc.scaffold.plan_summary import summary_lines
-from planc.scaffold.request_templates import KEY
+from planc.scaffold.request_templates import KEY, NUMBER, Request
 from planc.scaffold.stack_facts import Entry
 from planc.scaffold.stack_plan import StackPlan
-from planc.scaffold.survey import operation_trials, stack_survey
+from planc.scaffold.survey import background_work, operation_trials, stack_survey
+from planc.scaffold.survey.body_repairs import repaired
+from planc.scaffold.survey.http_sender import Response as Answer
 from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
 from planc.scaffold.survey.source_hints import SourceHints, add_hints
 from planc_vocabulary.compose.loader import load_stack
@@ -37,6 +40,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(operation_trials, "_VISIBLE_WITHIN", 0)
     monkeypatch.setattr(operation_trials, "_BURST", 30)
+    monkeypatch.setattr(background_work, "_STABLE_SECONDS", 0)
     monkeypatch.setattr(stack_survey, "_QUIET_SECONDS", 0)
     Path("compose.yaml").write_text("services: {api: {image: x}}\n")
     Path("planc.yaml").write_text("backend: docker\n")
@@ -199,6 +203,193 @@ def test_a_form_that_redirects_is_read_back(serve: Serve) -> None:
     assert read_backs(entry) == {"POST /sign": "/"}
     assert "until found == n" in plan
     assert "ok on 301, 302" in plan
+
+
+class Memo(BaseModel):
+    title: str
+
+
+def members_only(*, is_described: bool, scheme: str, signs_up: bool = True) -> FastAPI:
+    """Return an API whose notes need a token of this scheme, or without one a cookie."""
+    app = FastAPI(openapi_url="/openapi.json" if is_described else None)
+    passwords, notes = {"root@example.com": "secret"}, list[Any]()
+
+    class Account(BaseModel):
+        email: str
+        password: str
+
+    def check(authorization: str, session: str) -> None:
+        if (authorization if scheme else session) != f"{scheme}abc":
+            raise HTTPException(401)
+
+    def register(account: dict[str, str]) -> None:
+        new = Account(**account)
+        passwords[new.email] = new.password
+
+    @app.post("/auth/login")
+    def log_in(response: Response, username: str = Form(), password: str = Form()) -> Any:
+        if passwords.get(username) != password:
+            raise HTTPException(401)
+        response.set_cookie("session", "abc")
+        return {"access_token": "abc"} if scheme else {}
+
+    @app.post("/notes")
+    def add(note: Memo, authorization: str = Header(""), session: str = Cookie("")) -> Any:
+        check(authorization, session)
+        notes.append(note)
+        return {"id": len(notes) - 1}
+
+    @app.get("/notes/{key}")
+    def show(key: int, authorization: str = Header(""), session: str = Cookie("")) -> Any:
+        check(authorization, session)
+        return notes[key] if key < len(notes) else Response(status_code=404)
+
+    app.post("/users/me/password")(lambda: passwords.clear())
+    if signs_up:
+        app.post("/auth/register")(register)
+    return app
+
+
+@pytest.mark.parametrize(
+    ("scheme", "setting"),
+    [("Bearer ", "timeout"), ("Token ", 'header Authorization "Token {token}"'), ("", "cookies")],
+)
+def test_a_new_account_unlocks_the_operations(scheme: str, setting: str, serve: Serve) -> None:
+    entry, plan, summary = surveyed(serve(members_only(is_described=True, scheme=scheme)))
+
+    assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
+    assert f"auth call api_account.log_in() {setting}" in plan
+    assert "username=planctester%40example.com" in plan
+    assert plan.count("wait until call api_account.sign_up()") == plan.count('scenario "')
+    assert "wait until call api_account.log_in() on api has code < 400" in plan
+    assert "POST /users/me/password (it may change the account)" in summary
+    assert "need a login" not in summary
+
+
+def test_a_login_is_found_in_source_code(serve: Serve) -> None:
+    Path("server.js").write_text(
+        "app.use('/auth', auth)\napp.post('/register', a)\napp.post('/login', b)\n"
+        "app.post('/notes', (req) => save(req.body.title))\n"
+    )
+    app = members_only(is_described=False, scheme="Bearer ")
+
+    entry, _, summary = surveyed(serve(app))
+
+    assert "a new account and its login: POST /auth/register, POST /auth/login" in summary
+    assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
+
+
+def test_without_a_sign_up_the_printed_lines_log_in(serve: Serve) -> None:
+    app = members_only(is_described=True, scheme="Bearer ", signs_up=False)
+    _, _, summary = surveyed(serve(app))
+
+    assert "operations on api need a login: GET /notes/{id}, POST /notes" in summary
+    assert 'body "username=USER&password=PASSWORD"' in summary
+    assert "returns json.access_token" in summary
+    assert "auth call api_account.log_in()" in summary
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "condition"),
+    [
+        ({"status": "queued"}, {"status": "done"}, '(json.status or none) == "done"'),
+        ({"state": "new"}, {"state": "baked"}, '(json.state or none) == "baked"'),
+        ({"processed": False}, {"processed": True}, "(json.processed or none) == true"),
+        ({"result": None}, {"result": 7}, "(json.result or none) != none"),
+        ({"status": "success"}, {"status": "success"}, ""),
+        ({"source": "db"}, {"source": "cache"}, ""),
+    ],
+)
+def test_the_work_of_a_write_must_get_done(
+    before: Any, after: Any, condition: str, serve: Serve, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(operation_trials, "_INLINE_WORK_WITHIN", 10 if condition else 0.2)
+    app, jobs = FastAPI(), list[Note]()
+
+    @app.post("/jobs")
+    def add_job(note: Note) -> Any:
+        jobs.append(note)
+        return {"id": len(jobs) - 1, **before}
+
+    @app.get("/jobs/{key}")
+    def get_job(key: int) -> Any:
+        return {"title": jobs[key].title, **after} if key < len(jobs) else Response(status_code=404)
+
+    _, plan, _ = surveyed(serve(app))
+
+    signs = " and ".join(filter(None, ['text contains "example{n}"', condition]))
+    assert f"returns if {signs} then n" in plan
+
+
+def test_work_that_ends_in_several_ways_is_not_required(
+    serve: Serve, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(background_work, "_SAMPLE_SECONDS", 0.2)
+    app, jobs = FastAPI(), list[Note]()
+
+    @app.post("/payments")
+    def pay(note: Note) -> Any:
+        jobs.append(note)
+        return {"id": len(jobs) - 1, "status": "pending"}
+
+    @app.get("/payments/{key}")
+    def get_payment(key: int) -> Any:
+        return {"notes": jobs[key : key + 1], "status": ("paid", "declined")[key % 2]}
+
+    entry, plan, _ = surveyed(serve(app))
+
+    assert read_backs(entry)
+    assert "json.status" not in plan
+
+
+def test_a_body_is_corrected_and_has_no_invented_field(serve: Serve) -> None:
+    app, books = FastAPI(openapi_url=None), list[Any]()
+
+    @app.post("/books")
+    def add_book(book: dict[str, Any]) -> Any:
+        if type(book.get("pages")) is not int:
+            return JSONResponse({"pages": ["A valid integer is required."]}, 400)
+        books.append({"title": book.get("title"), "pages": book["pages"]})
+        return {"id": len(books) - 1}
+
+    app.get("/books/{key:int}")(lambda key: books[int(key)] if int(key) < len(books) else {})
+    Path("server.js").write_text("app.post('/books', (req) => f(req.body.title, req.body.hint))\n")
+
+    _, plan, _ = surveyed(serve(app))
+
+    assert 'POST "/books" json { title: "example{n}", pages: 1 }' in plan
+
+
+@pytest.mark.parametrize(
+    ("errors", "body"),
+    [
+        ({"size": ["This field is required."]}, {"x": 1, "size": f"example{NUMBER}"}),
+        ({"message": ["property x should not exist", "age must be a number"]}, {"age": 1}),
+        ({"message": ["x must be one of the following values: red, blue"]}, {"x": "red"}),
+        ({"issues": [{"path": ["x"], "message": "Expected boolean"}]}, {"x": False}),
+        ({"errors": [{"field": "qty", "defaultMessage": "must not be null"}]}, {"x": 1, "qty": 1}),
+        ({"error": "price is required"}, {"x": 1, "price": 1}),
+        ({"error": "Bad Request", "path": "/books", "status": 400}, None),
+    ],
+)
+def test_validation_errors_name_the_fields(errors: Any, body: Any) -> None:
+    request = repaired(Request("", "POST", "/", json=[{"x": 1}]), Answer(400, json.dumps(errors)))
+
+    assert (request and request.json[0]) == body
+
+
+def test_the_fields_of_a_path_come_from_the_type_of_its_name() -> None:
+    source = (
+        "class Author(models.Model):\n    name = models.CharField()\n"
+        "class Category(models.Model):\n    rank = models.IntegerField()\n"
+        "public record BookRequest(@Size(max = 9) String title, int pages) {}\n"
+        '\t_, err = db.Exec("DELETE FROM books")\n'
+    )
+    add_hints(hints := SourceHints(), source)
+
+    assert hints.fields_for("/api/categories/")[0] == {"rank": "IntegerField"}
+    assert hints.fields_for(f"/books/{KEY}")[0] == {"title": "String", "pages": "int"}
+    assert not any("err" in each for each in hints.field_sets)
 
 
 def test_a_server_that_only_fails_gets_a_load_but_no_check() -> None:

@@ -6,10 +6,11 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from planc.scaffold.api_declarations import ApiDeclarations, printable, signature
+from planc.scaffold.api_declarations import ApiDeclarations, literal, printable, signature
 from planc.scaffold.request_templates import KEY, Request
 from planc.scaffold.stack_facts import NEEDS_LOGIN
 from planc.scaffold.stack_plan import StackPlan
+from planc_vocabulary.compose.stack import plan_name
 
 _MAX_LISTED = 6
 _LOGIN = re.compile(r"(?i)log_?in|sign_?in|token|session")
@@ -26,11 +27,18 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
     for entry in (api.entry for api in plan.apis):
         if labels := list(dict.fromkeys(each.label for each in entry.requests)):
             count = f"{len(labels)} operation{'s' * (len(labels) > 1)}"
-            yield f"{count} on {entry.service}:{entry.port}, from {entry.source}: {_some(labels)}"
+            place = f"{plan_name(entry.service)}:{entry.port}"
+            yield f"{count} on {place}, from {entry.source}: {_some(labels)}"
+        if entry.login and entry.login.sign_up:
+            both = f"{entry.login.sign_up.label}, {entry.login.request.label}"
+            yield f"a new account and its login: {both}"
         for each in entry.operations:
             if each.read_back:
                 yield f"each acknowledged {each.request.label} is read back: {each.read_back.label}"
-    if links := [f"{client} -> {server}" for client, server in plan.facts.links]:
+            if done := each.completion:
+                state = "set" if done.value is None else literal(done.value)
+                yield f"  and its work must get done: `{done.place[-1]}` is {state}"
+    if links := [" -> ".join(map(plan_name, link)) for link in plan.facts.links]:
         yield f"dependencies: {_some(links)}"
     faults = {
         "a restart of": plan.restarted,
@@ -38,23 +46,28 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
         "a start of its clients without": list(plan.outages),
         "a new container for": plan.replaced,
     }
-    yield from (f"{what} {', '.join(names)}" for what, names in faults.items() if names)
+    for what, names in faults.items():
+        if names:
+            yield f"{what} {', '.join(map(plan_name, names))}"
 
 
 def _api_gaps(api: ApiDeclarations) -> Iterator[str]:
-    entry = api.entry
+    entry, service = api.entry, plan_name(api.entry.service)
     total = len({each.label for each in entry.requests}) + len(entry.rejected) + len(entry.omitted)
+    is_logged_in = bool(entry.login and entry.login.sign_up)
     by_status: dict[int, list[Request]] = defaultdict(list)
     for request, status in entry.rejected:
         by_status[NEEDS_LOGIN[0] if status in NEEDS_LOGIN else status].append(request)
     for status, requests in sorted(by_status.items(), key=lambda each: each[0] not in NEEDS_LOGIN):
         what = "need a login" if status in NEEDS_LOGIN else f"got {status or 'no response'}"
+        if status in NEEDS_LOGIN and is_logged_in:
+            what = "need more rights than a new account has"
         labels = _some(each.label for each in requests)
-        yield f"{len(requests)} of {total} operations on {entry.service} {what}: {labels}"
-        if status in NEEDS_LOGIN:
+        yield f"{len(requests)} of {total} operations on {service} {what}: {labels}"
+        if status in NEEDS_LOGIN and not is_logged_in:
             yield from _login_lines(api, requests)
     if entry.omitted:
-        yield f"further operations on {entry.service}: {_some(entry.omitted)}"
+        yield f"further operations on {service}: {_some(entry.omitted)}"
     if unread := [
         each.request.label
         for each in entry.operations
@@ -64,16 +77,25 @@ def _api_gaps(api: ApiDeclarations) -> Iterator[str]:
 
 
 def _login_lines(api: ApiDeclarations, locked: list[Request]) -> Iterator[str]:
-    yield f"  add to `client {api.client}`, with a token that the stack accepts:"
-    yield '    header Authorization "Bearer TOKEN"'
-    usable = [each for each in locked if not each.has(KEY) and not _LOGIN.search(each.path)]
+    if login := api.entry.login:
+        yield "  add this client, with an account that a fresh stack has, and the token's field:"
+        yield from (f"    {each}" for each in api.account_lines(login))
+        yield f"  add to `client {api.client}`:"
+        yield from (f"    {each}" for each in api.session_lines(login))
+    else:
+        yield f"  add to `client {api.client}`, with a token that a fresh stack accepts:"
+        yield '    header Authorization "Bearer TOKEN"'
+    usable = [
+        each
+        for each in locked
+        if not (each.has(KEY) or each.guesses_key or _LOGIN.search(each.path))
+    ]
     for request in usable[:1]:
         if not api.declares(request):
             yield f"    {request.name}{signature(request)}"
         call = api.call(request.name, "unique_number()" * request.is_unique)
         yield "  and to `fault recovery`, likewise for each operation:"
         yield f"    wait until {call} within patience"
-    yield "  `auth call` gets the token from a login at run time instead"
 
 
 def _gaps(plan: StackPlan) -> Iterator[str]:
@@ -86,13 +108,24 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
     elif all(each.is_read for api in plan.apis for each in api.entry.requests):
         yield "writes: none is known to succeed, so a loss of data may go unnoticed"
         yield '  add one to a client and a `mix`: add_item(other n) POST "/items" json { name: n }'
+    is_awaited = any(each.completion for api in plan.apis for each in api.entry.operations)
+    served = {each.service for each in facts.entries}
+    workers = [each for each in facts.workers if each not in served]
+    if facts.is_observed and workers and not is_awaited:
+        yield f"the work of {_services(workers)}: no response is known to show that it is done"
+        yield "  add a `wait until call` for its result to `fault recovery`"
     servers = {server for _, server in facts.links}
     if facts.is_observed and (idle := sorted(servers - facts.reached)):
-        yield f"requests that need {_some(idle)}: none was seen to reach that far"
+        yield f"requests that need {_services(idle)}: none was seen to reach that far"
     if skipped := [each for each in plan.services if each not in plan.restarted]:
-        yield f"faults of {_some(skipped)}, to keep the run short; add them to the `for` lists"
+        yield f"faults of {_services(skipped)}, to keep the run short; add them to the `for` lists"
     if skipped := [e for e in plan.restarted if e in servers and e not in plan.outages]:
-        yield f"a start without {_some(skipped)}, to keep the run short"
+        yield f"a start without {_services(skipped)}, to keep the run short"
+
+
+def _services(names: Iterable[str]) -> str:
+    """List services under the names that the plan and its runs use."""
+    return _some(map(plan_name, names))
 
 
 def _some(items: Iterable[str]) -> str:
@@ -107,12 +140,13 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     known = {name for link in facts.links for name in link} | {e.service for e in facts.entries}
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
-        yield f"{found} to or from {_some(alone)}, so no connection is cut there"
+        yield f"{found} to or from {_services(alone)}, so no connection is cut there"
     for name in facts.unsteady:
         if settings.get(name, {}).get("restart", "no") == "no":
-            yield f"{name} exited during the start; without a `restart` policy, that fails a run"
+            consequence = "without a `restart` policy, that fails a run"
+            yield f"{plan_name(name)} exited during the start; {consequence}"
     tested = facts.reached | {each.service for each in facts.entries if each.operations}
     if unchecked := [
         e for e in plan.services if "healthcheck" not in settings[e] and e not in tested
     ]:
-        yield f"without a `healthcheck`, a broken service may count as ready: {_some(unchecked)}"
+        yield f"without a `healthcheck`, a broken service may seem ready: {_services(unchecked)}"

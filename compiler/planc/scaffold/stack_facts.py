@@ -15,6 +15,29 @@ MAX_ENTRIES, MAX_WRITES, MAX_READS = 3, 4, 6
 """The limits that keep a plan short. Those of the operations are for each entry point."""
 
 
+@dataclass(frozen=True)
+class Completion:
+    """The field by which a record shows that the work which its write has caused is done."""
+
+    place: Place
+    value: object
+    """None stands for any value."""
+    seconds: float
+    """The time that the stack needs for each record."""
+
+
+@dataclass(frozen=True)
+class Login:
+    sign_up: Request | None
+    """Creates the account. Without it, `request` has placeholders for the user's credentials."""
+    request: Request
+    token_place: Place | None
+    """Where the response has the token. None if the session is a cookie."""
+    scheme: str = "Bearer "
+    """What precedes the token in the header `Authorization`."""
+    seconds: float = 0.0
+
+
 @dataclass
 class Operation:
     """A request that the plan sends."""
@@ -35,6 +58,8 @@ class Operation:
     read_back: Request | None = None
     """A request whose response contains `marker` once the write has taken effect."""
     marker: str = ""
+    completion: Completion | None = None
+    """What that response must also show, if the write causes work in the background."""
 
 
 @dataclass
@@ -57,6 +82,7 @@ class Entry:
     """One phrase for each further operation that the plan does not send."""
     slowest: float = 0.0
     """The longest time that one of the operations took, in seconds."""
+    login: Login | None = None
 
     @property
     def requests(self) -> list[Request]:
@@ -73,6 +99,8 @@ class StackFacts:
     """Pairs of a service and one that it connects to."""
     lasting: set[str] = field(default_factory=set)
     """The services to which another one keeps a connection open."""
+    published: set[str] = field(default_factory=set)
+    """The services that have a published port, even if the plan sends nothing to it."""
     jobs: list[str] = field(default_factory=list)
     """The services that exit by themselves, although no other service waits for that."""
     unsteady: list[str] = field(default_factory=list)
@@ -84,6 +112,12 @@ class StackFacts:
     @property
     def reached(self) -> set[str]:
         return {name for entry in self.entries for e in entry.operations for name in e.reaches}
+
+    @property
+    def workers(self) -> list[str]:
+        """The services that connect to others, but that nothing connects to."""
+        served = {server for _, server in self.links} | self.published
+        return list(dict.fromkeys(client for client, _ in self.links if client not in served))
 
 
 def long_running(stack: Stack, jobs: Collection[str] = ()) -> list[str]:

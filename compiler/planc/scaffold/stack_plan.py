@@ -116,7 +116,7 @@ class StackPlan:
         yield f"fault {self._recovery} {{"
         yield from (f"wait until {each} within {patience}" for each in conditions)
         yield from ("}", "", 'scenario "the stack comes up" {', "only on docker", "")
-        yield from (f"{self._recovery}()", self._under_load(2))
+        yield from (*self._beginning(), self._under_load(2))
         yield from (f"eventually within {patience} {each}" for each in conditions)
         yield from (*self._final_checks(), "}", "")
         yield from self._fault_scenarios()
@@ -163,7 +163,11 @@ class StackPlan:
         timeout = 2 * patience + (_SECONDS_PER_FAULT + patience // 2) * faults
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
-        yield from ("", f"{self._recovery}()", *body, *self._final_checks(), "}", "")
+        yield from ("", *self._beginning(), *body, *self._final_checks(), "}", "")
+
+    def _beginning(self) -> list[str]:
+        steps = [line for each in self.apis for line in each.set_up(self._patience)]
+        return [*steps, f"{self._recovery}()"]
 
     def _final_checks(self) -> list[str]:
         # The runtime counts a redirect or a conflict as a success, and cannot judge no load at all.
@@ -184,6 +188,7 @@ class StackPlan:
         """Return twice the longest start that was seen or that a healthcheck announces."""
         checks = [self.stack.services[e].settings.get("healthcheck", {}) for e in self.services]
         starts = [each.get("start_period", 0) for each in checks]
-        longest = max([0, *starts, *self.facts.start_seconds.values()])
+        bounds = [each.bound for each in self.apis]
+        longest = max([0, *starts, *bounds, *self.facts.start_seconds.values()])
         least = _MIN_PATIENCE if self.facts.is_observed else _UNOBSERVED_PATIENCE
         return min(max(least, 10 * math.ceil(longest / 5)), _MAX_PATIENCE)

@@ -13,7 +13,13 @@ from planc.scaffold.request_templates import FORM, NUMBER, Request, varied_bodie
 _MAX_FIELDS, _MAX_SETS = 16, 5
 _COMMON = dict.fromkeys(("name", "title", "text", "description", "content", "value"), "")
 _SET_BY_SERVER = re.compile(r"(?i)_?id|__v|(created|updated|deleted|modified)_?(at|on|date)?")
-_BY_TYPE = (("(?i)bool", False), (r"(?i)int|long|float|double|number|decimal|^[iuf]\d", 1))
+_BY_TYPE = (
+    ("(?i)bool", False),
+    (r"(?i)int|long|float|double|number|decimal|^[iuf]\d|ForeignKey", 1),
+    ("LocalDateTime", "2030-01-31T12:00:00"),
+    ("(?i)datetime|instant|timestamp|time.Time", "2030-01-31T12:00:00Z"),
+    ("Date", "2030-01-31"),
+)
 _BY_NAME = (
     (r"(?i)mail", "user@example.com"),
     (r"(?i)ur[li]$|link$", "https://example.com/"),
@@ -59,7 +65,7 @@ def form_request(
             local, at, domain = text.partition("%40")
             text = f"{local}{NUMBER}{at}{domain}"
         pairs.append(f"{quote(name, safe='')}={text}")
-    return replace(request, text="&".join(pairs), headers={"Content-Type": FORM})
+    return replace(request, text="&".join(pairs), headers={**request.headers, "Content-Type": FORM})
 
 
 def example_for(name: str, kind: str = "") -> Any:

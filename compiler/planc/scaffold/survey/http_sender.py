@@ -8,7 +8,7 @@ import re
 import time
 from collections.abc import Mapping
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, Protocol
 from urllib.parse import quote, urljoin, urlsplit
@@ -19,6 +19,8 @@ TIMEOUT = 10.0
 _MAX_BYTES = 8 * 2**20
 _MAX_REDIRECTS = 5
 _LOGIN = re.compile(r"(?i)log_?in|sign[_-]?in|/authorize")
+_LIMITED = re.compile(r"(?i); *(secure *(;|$)|path=/[^; ])")
+"""A cookie that is only for TLS, or for some paths."""
 _PATH_SYNTAX = "/%:@!$&'()*+,;=?"
 
 
@@ -31,6 +33,8 @@ class Response:
     path: str = ""
     """The path after redirects."""
     seconds: float = 0.0
+    cookies: tuple[str, ...] = ()
+    """The pairs `NAME=VALUE` that a client would send with all further requests."""
 
     @cached_property
     def json(self) -> Any:
@@ -56,12 +60,17 @@ class HttpSender:
     host: str
     deadline: float
     """The monotonic time after which nothing is sent."""
+    headers: Mapping[str, str] = field(default_factory=dict)
+    """Those of the session."""
 
     def get(self, path: str) -> Response:
         return self.send(Request("", "GET", path))
 
     def send(self, request: Request, number: int = 0, key: object = "") -> Response:
-        method, headers = request.method, {"Host": self.host, **request.headers}
+        method, headers = request.method, {"Host": self.host, **self.headers, **request.headers}
+        if "Cookie" in self.headers and "Cookie" in request.headers:
+            headers["Cookie"] += f"; {self.headers['Cookie']}"
+        cookies: list[str] = []
         first = path = filled(request.path, number, key)
         body = filled(request.text, number, key)
         if request.json:
@@ -70,10 +79,13 @@ class HttpSender:
         began = time.monotonic()
         for _ in range(_MAX_REDIRECTS + 1):
             try:
-                status, kind, location, text = self._exchange(method, path, headers, body)
+                status, fields, text = self._exchange(method, path, headers, body)
+                location = fields.get("Location", "")
                 target = urlsplit(urljoin(f"http://{self.host}{path}", location))
             except (OSError, ValueError, http.client.HTTPException):
                 return Response(0)
+            offered = fields.get_all("Set-Cookie", ())
+            cookies += [each.partition(";")[0] for each in offered if not _LIMITED.search(each)]
             if not location or not 300 <= status < 400:
                 break
             is_own = (target.scheme, target.netloc) == ("http", self.host)
@@ -84,11 +96,12 @@ class HttpSender:
                 break
             if status == 303:
                 method, body = "GET", None
-        return Response(status, text, kind, path, time.monotonic() - began)
+        kind, seconds = fields.get("Content-Type", ""), time.monotonic() - began
+        return Response(status, text, kind, path, seconds, tuple(cookies))
 
     def _exchange(
         self, method: str, path: str, headers: Mapping[str, str], body: str | None
-    ) -> tuple[int, str, str, str]:
+    ) -> tuple[int, http.client.HTTPMessage, str]:
         end = min(time.monotonic() + TIMEOUT, self.deadline)
         if (seconds := end - time.monotonic()) <= 0:
             raise TimeoutError
@@ -100,8 +113,7 @@ class HttpSender:
             # A stream never ends, however short each wait for its next part is.
             while "event-stream" not in kind and len(content) < _MAX_BYTES:
                 if not (part := response.read1(65536)):
-                    location = response.getheader("Location", "")
-                    return response.status, kind, location, content.decode("utf-8", "replace")
+                    return response.status, response.headers, content.decode("utf-8", "replace")
                 content += part
                 if time.monotonic() > end:
                     break

@@ -9,8 +9,9 @@ from __future__ import annotations
 import itertools
 import re
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from typing import Any
 
 from planc.scaffold.request_templates import (
     DIGITS,
@@ -24,6 +25,8 @@ from planc.scaffold.request_templates import (
     leaves,
 )
 from planc.scaffold.stack_facts import HEALTH, MAX_READS, MAX_WRITES, NEEDS_LOGIN, Entry, Operation
+from planc.scaffold.survey.background_work import find_completion
+from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
 from planc.scaffold.survey.http_sender import Response, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks
 from planc.scaffold.survey.path_search import NO_ROUTE, Candidate, usual_steps
@@ -36,6 +39,8 @@ _BUDGET_SECONDS = 90.0
 """The time after which no further operation is tried."""
 _VISIBLE_WITHIN = 3.0
 """Seconds in which a write that goes through a queue must become readable."""
+_WORK_WITHIN, _INLINE_WORK_WITHIN = 20.0, 1.5
+"""Seconds in which the work that a write causes must be done, with and without a worker."""
 _RESTART_SECONDS = 15.0
 _PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "take")
 _ID = re.compile(r"(?i)_?(id|uuid|key|slug|code)|\w+_?id")
@@ -48,7 +53,11 @@ _Key = tuple[Place | None, str, object]
 
 
 class OperationTrials:
-    def __init__(self, entry: Entry, sender: Sender, networks: NodeNetworks) -> None:
+    def __init__(
+        self, entry: Entry, sender: Sender, networks: NodeNetworks, *, has_worker: bool
+    ) -> None:
+        self._work_within = _WORK_WITHIN if has_worker else _INLINE_WORK_WITHIN
+        self._latest = Response(0)
         self._entry = entry
         self._sender = sender
         self._networks = networks
@@ -120,7 +129,7 @@ class OperationTrials:
         for request, key_template in _forms_of(candidate):
             if not self._has_time():
                 break
-            if (operation := self._try(candidate, request)) is None:
+            if (operation := self._try_repairing(candidate, request)) is None:
                 status = self._statuses.get(request.label, (request, 404))[1]
                 if status in NEEDS_LOGIN or (status in NO_ROUTE and not candidate.is_documented):
                     break
@@ -128,11 +137,57 @@ class OperationTrials:
             operation.key_template = key_template
             self._follow(operation, candidate)
             # A server without validation accepts any body, but stores only the right fields.
-            if operation.read_back or candidate.is_documented:
-                best = operation
+            is_guessed = candidate.is_guessed or not candidate.is_documented
+            if operation.read_back or not is_guessed:
+                best = self._pruned(candidate, operation) if is_guessed else operation
                 break
             best = best or operation
+        if best:
+            self._await_work(best)
         return best if best and self._endures(best) else None
+
+    def _try_repairing(self, candidate: Candidate, request: Request) -> Operation | None:
+        for _ in range(MAX_REPAIRS):
+            operation = self._try(candidate, request)
+            if operation or (better := repaired(request, self._latest)) is None:
+                break
+            request = better
+        return operation
+
+    def _pruned(self, candidate: Candidate, write: Operation) -> Operation:
+        """Return a write without the guessed fields that the server neither shows nor needs."""
+        if not write.request.json:
+            return write
+        shown = self._create(write)[1]().text
+        body = {name: each for name, each in write.request.json[0].items() if f'"{name}"' in shown}
+        if not body or body == write.request.json[0]:
+            return write
+        if shorter := self._try(candidate, replace(write.request, json=[body])):
+            shorter.key_template = write.key_template * (write.request.method == "PUT")
+            self._follow(shorter, candidate)
+        return shorter if shorter and shorter.read_back else write
+
+    def _create(self, write: Operation) -> tuple[Response, Callable[[], Response]]:
+        """Send a write. Return its response, and a function that reads it back."""
+        response = self._send(write.request, number := next(_NUMBERS))
+        key = dict(leaves(response.json)).get(write.key_place or (), "")
+        key = filled(write.key_template, number) or key
+        return response, lambda: self._send(write.read_back or write.steps[0], key=key)
+
+    def _await_work(self, write: Operation) -> None:
+        """Find out whether a write causes work in the background, and how its record shows that."""
+        reads = [each for each in (write.read_back, *write.steps[:1]) if each and each.is_read]
+        read = next((each for each in reads if each.has(KEY)), None)
+        if read is None or read.method != "GET" or not write.request.is_unique:
+            return
+
+        def create() -> tuple[Any, Callable[[], Any]]:
+            response, look_up = self._create(replace(write, read_back=read))
+            return response.json, lambda: look_up().json
+
+        write.completion = find_completion(create, write.request.json, self._work_within)
+        if write.completion and write.read_back is not read:
+            write.read_back, write.marker = read, ""
 
     def _try(self, candidate: Candidate, request: Request) -> Operation | None:
         """Return an operation if a request succeeds twice, with the same class of status."""
@@ -156,7 +211,7 @@ class OperationTrials:
             self._statuses[request.label] = request, response.status
 
     def _send(self, request: Request, number: int = 0, key: object = "") -> Response:
-        response = self._sender.send(request, number or next(_NUMBERS), key)
+        response = self._latest = self._sender.send(request, number or next(_NUMBERS), key)
         if response.status in (0, 502, 503) and not request.is_read and self._reads:
             # A body that the service does not expect may have crashed it.
             deadline = time.monotonic() + _RESTART_SECONDS
@@ -189,14 +244,16 @@ class OperationTrials:
             place, template, key = keys[0]
         for each in keyed if key != "" else ():
             if each is not candidate and len(write.steps) < 4:
-                write.steps += self._step(each, key)
+                write.steps += self._step(each, key, write.request)
         if write.steps or (write.read_back and write.read_back.has(KEY)):
             write.key_place, write.key_template = place, template
         else:
             write.key_template = ""
 
-    def _step(self, candidate: Candidate, key: object) -> list[Request]:
-        for form in candidate.forms[:4]:
+    def _step(self, candidate: Candidate, key: object, create: Request) -> list[Request]:
+        # The body that has created a record is the best guess at one that updates it.
+        like_create = [replace(candidate.forms[0], json=create.json)] * candidate.is_guessed
+        for form in (*like_create, *candidate.forms[:4]):
             request = _with_key(form)
             self._record(candidate, request, response := self._send(request, key=key))
             if response.is_ok:
@@ -233,7 +290,9 @@ class OperationTrials:
         is_listed = write.read_back is not None and not write.read_back.has(KEY)
         began, least = time.monotonic(), min(_BURST, _MIN_LISTED) * is_listed
         markers: list[str] = []
-        while len(markers) < _BURST:
+        # A long queue would delay the trials of the other writes.
+        most = _BURST_SECONDS / write.completion.seconds if write.completion else _BURST
+        while len(markers) < min(most, _BURST):
             seconds = _LISTED_SECONDS if len(markers) < least else _BURST_SECONDS
             if time.monotonic() - began > seconds:
                 break

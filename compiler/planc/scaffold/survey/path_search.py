@@ -9,18 +9,22 @@ from html.parser import HTMLParser
 from typing import Any
 from urllib.parse import urljoin, urlsplit
 
-from planc.scaffold.openapi_requests import operation_name
+from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
 from planc.scaffold.request_templates import DISRUPTIVE, KEY, Request
 from planc.scaffold.survey.body_guesses import example_for, form_request, guessed_writes
 from planc.scaffold.survey.http_sender import HttpSender, Response
 from planc.scaffold.survey.source_hints import SourceHints
 
 NO_ROUTE = (404, 405, 410, 501)
+LOG_IN = re.compile(r"(?i)(log_?in|sign[_-]?in|token|/sessions?|/auth(enticate)?|jwt/create)/?$")
+SIGN_UP = re.compile(r"(?i)(regist(er|ration)|sign[_-]?up|/users?|/accounts?)/?$")
 _USUAL = ("/", "/health", "/healthz", "/api", "/api/health", "/actuator/health", "/status")
 _MAX_PATHS, _MAX_PAGES, _MAX_SCRIPTS, _MAX_WRITES = 400, 12, 4, 40
 _SCRIPT_PATH = re.compile(r"""["'`](/(?:api|v\d)/[\w/-]{1,80})["'`]""")
 _UNSAFE_READ = re.compile(r"(?i)delete|remove|destroy")
 _UNKNOWN = "planc-no-such-path"
+_CSRF_HEADERS = {"Cookie": f"csrftoken={'planc' * 6}00", "X-CSRFToken": f"{'planc' * 6}00"}
+"""Django lets a client choose its token, if it sends the same one in both places."""
 
 
 @dataclass
@@ -31,6 +35,8 @@ class Candidate:
     """The ways to send it, of which the survey keeps one."""
     is_documented: bool = True
     """False if a 404 means only that the guess was wrong."""
+    is_guessed: bool = False
+    """Whether the bodies are guesses, although the operation is documented."""
 
 
 class PathProbe:
@@ -101,13 +107,24 @@ def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> 
     writes += [e for e in paths if "POST" in methods[e] and (e in live or e[:-1] not in live)]
     targets = [("POST", each) for each in dict.fromkeys(writes)]
     targets += [("PUT", each) for each in paths if "PUT" in methods[each]]
-    for method, path in [each for each in targets if each[1].count(KEY) < 2][:_MAX_WRITES]:
+    targets = [each for each in targets if each[1].count(KEY) < 2]
+    logins = [e for e in targets[_MAX_WRITES:] if LOG_IN.search(e[1]) or SIGN_UP.search(e[1])]
+    for method, path in (*targets[:_MAX_WRITES], *logins[:_MAX_WRITES]):
         if not any(each.forms[0].label == f"{method} {path}" for each in forms):
             listing = probe.get(path).json if path in live else None
-            guesses = guessed_writes(_request(method, path), listing, hints.field_sets)
+            guesses = guessed_writes(_request(method, path), listing, hints.fields_for(path))
             found.append(Candidate(list(guesses), is_documented=False))
     keyed = [each for each in paths if each.count(KEY) == 1]
     return found + [Candidate([_request("GET", each)], is_documented=False) for each in keyed]
+
+
+def described(request: Request, hints: SourceHints) -> Candidate:
+    """Return the candidate for an operation of a description, which may omit the body's fields."""
+    forms = with_varied_bodies(request)
+    if request.json == [{}]:
+        forms = [*guessed_writes(replace(request, json=[]), None, hints.fields_for(request.path))]
+        forms = [*(each for each in forms if each.json), request]
+    return Candidate(forms, is_guessed=request.json == [{}])
 
 
 def usual_steps(create: Request) -> Iterator[Candidate]:
@@ -159,7 +176,9 @@ def _crawl(probe: PathProbe, known: Sequence[str]) -> tuple[list[str], list[Cand
         scripts += _own(base, page.scripts)
         for action, values, fixed in page.forms:
             for target in _own(base, [action]) if values else ():
-                forms[target] = Candidate([form_request(_request("POST", target), values, fixed)])
+                headers = _CSRF_HEADERS if "csrfmiddlewaretoken" in response.text else {}
+                request = replace(_request("POST", target), headers=headers)
+                forms[target] = Candidate([form_request(request, values, fixed)])
     for script in list(dict.fromkeys(scripts))[:_MAX_SCRIPTS]:
         named += _SCRIPT_PATH.findall(probe.get(script).text)
     return [*pages[:_MAX_PAGES], *named], list(forms.values())

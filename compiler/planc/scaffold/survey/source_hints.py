@@ -50,8 +50,12 @@ _DECLARATIONS = (
         r"(?m)^[ \t]+(?:pub |va[lr] |readonly )?(?P<name>\w+)[?!]?: (?:\{ ?type: )?(?:Optional\[)?"
         r"(?P<type>(?i:str|string|int|float|number|bool|boolean|[iuf]\d\d))\b"
     ),
-    re.compile(r"(?P<name>\w+) = (?:models|serializers|db)\.(?:Column\(db\.)?(?P<type>\w+)"),
+    re.compile(r"(?P<name>\w+) = (?:models|serializers)\.(?P<type>\w+Field|ForeignKey)\("),
+    re.compile(r"(?P<name>\w+) = (?:\w+\.)?Column\((?:\w+\.)?(?P<type>\w+)"),
 )
+_TYPE_NAME = re.compile(r"\b(?:class(?! Meta)|struct|record|interface|type) ([A-Z]\w+)")
+_COMPONENTS = re.compile(r"\brecord \w+\(((?:[^()]|\([^()]*\))*)\)")
+_COMPONENT = re.compile(r"(\w+) (\w+)\s*(?:,|$)")
 
 
 @dataclass
@@ -62,6 +66,15 @@ class SourceHints:
     """Paths under which others may be mounted."""
     field_sets: list[dict[str, str]] = field(default_factory=list)
     """For each file that reads or declares fields, their names with their types, if known."""
+    types: dict[str, dict[str, str]] = field(default_factory=dict)
+    """The fields of each class or struct, by its name in lower case."""
+
+    def fields_for(self, path: str) -> list[dict[str, str]]:
+        """Return the sets of fields, starting with the types that are named like a path."""
+        noun = re.sub("(ie|e)?s$|[_-]", "", ["", *re.findall("[a-z][a-z_-]+", path.lower())][-1])
+        names = [name for name in self.types if noun and noun in name]
+        names.sort(key=lambda each: (not re.search("create|new|request", each), len(each)))
+        return [*(self.types[name] for name in names[:2]), *self.field_sets]
 
 
 def read_source_hints(folders: Iterable[Path]) -> SourceHints:
@@ -108,10 +121,20 @@ def add_hints(hints: SourceHints, text: str) -> None:
     source = "\n".join(lines)
     read = ["".join(groups) for groups in _ACCESS.findall(source)]
     read += [name for names in _DESTRUCTURING.findall(source) for name in re.findall(r"\w+", names)]
-    declared = {m["name"]: m["type"] for each in _DECLARATIONS for m in each.finditer(source)}
+    declared = _declared(source)
+    starts = list(_TYPE_NAME.finditer(source))
+    for start, end in zip(starts, [*(each.start() for each in starts[1:]), None], strict=False):
+        if fields := _declared(source[start.start() : end]):
+            hints.types.setdefault(start[1].lower(), fields)
     # What a handler reads from a request is better evidence than a declaration.
     hints.field_sets[:0] = [{name: declared.get(name, "") for name in read}] if read else []
     hints.field_sets += [declared] if declared else []
+
+
+def _declared(source: str) -> dict[str, str]:
+    fields = {m["name"]: m["type"] for each in _DECLARATIONS for m in each.finditer(source)}
+    components = (e for record in _COMPONENTS.findall(source) for e in _COMPONENT.findall(record))
+    return fields | {name: kind for kind, name in components}
 
 
 def _paths(line: str) -> Iterator[str]:

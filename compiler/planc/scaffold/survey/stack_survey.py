@@ -12,15 +12,17 @@ from pathlib import Path
 from typing import Any
 
 from planc.analysis.schema_file_loader import load_document
-from planc.scaffold.openapi_requests import Api, with_varied_bodies
+from planc.scaffold.openapi_requests import Api
 from planc.scaffold.stack_facts import MAX_ENTRIES, NEEDS_LOGIN, Entry, StackFacts
+from planc.scaffold.survey.account_login import AccountLogin, changes_account
 from planc.scaffold.survey.api_descriptions import api_through, served_description
 from planc.scaffold.survey.http_sender import HttpSender, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
 from planc.scaffold.survey.operation_trials import OperationTrials
-from planc.scaffold.survey.path_search import Candidate, PathProbe, search_paths
+from planc.scaffold.survey.path_search import Candidate, PathProbe, described, search_paths
 from planc.scaffold.survey.source_hints import read_source_hints
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
+from planc_vocabulary.compose.stack import plan_name
 from planc_vocabulary.json_schema import Document
 
 _SECONDS_PER_ENTRY = 240.0
@@ -88,7 +90,7 @@ class StackSurvey:
         self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
         self._networks = networks
         self._hints = read_source_hints(order.sources)
-        self._facts = StackFacts(is_observed=True)
+        self._facts = StackFacts(is_observed=True, published={e.service for e in order.entries})
         self._served: dict[tuple[str, int], tuple[str, Document] | None] = {}
 
     def facts(self) -> StackFacts:
@@ -108,7 +110,7 @@ class StackSurvey:
                 facts.notes.append("no published port responds, so requests go to an inner one")
         facts.entries = _without_repeats(entries[:_MAX_SURVEYED])
         if skipped := [*facts.entries[MAX_ENTRIES:], *entries[_MAX_SURVEYED:]]:
-            names = ", ".join(f"{each.service}:{each.port}" for each in skipped)
+            names = ", ".join(f"{plan_name(each.service)}:{each.port}" for each in skipped)
             facts.notes.append(f"to keep the plan short, no request goes to {names}")
         del facts.entries[MAX_ENTRIES:]
         earlier = networks.sample()
@@ -148,7 +150,7 @@ class StackSurvey:
     def _explore_grpc(self, entry: Entry) -> None:
         if not find_spec("grpc"):
             self._facts.notes.append(
-                f"port {entry.port} of {entry.service} does not speak HTTP/1; "
+                f"port {entry.port} of {plan_name(entry.service)} does not speak HTTP/1; "
                 "if it serves gRPC, install planc's extra `grpc` and generate the plan again"
             )
             return
@@ -160,7 +162,7 @@ class StackSurvey:
             self._try(entry, sender, list(sender.candidates()))
         if not entry.operations and not entry.rejected:
             self._facts.notes.append(
-                f"no request goes to port {entry.port} of {entry.service}, "
+                f"no request goes to port {entry.port} of {plan_name(entry.service)}, "
                 "which offers neither plain HTTP nor gRPC reflection"
             )
 
@@ -181,17 +183,34 @@ class StackSurvey:
             new = [each for each in api.requests if each.label not in candidates]
             sources += [source] if new else []
             entry.omitted += api.omitted if new else ()
-            candidates |= {each.label: Candidate(with_varied_bodies(each)) for each in new}
+            candidates |= {each.label: described(each, self._hints) for each in new}
         if candidates:
             entry.source = " and ".join(sources)
-            self._try(entry, self._sender(entry), list(candidates.values()))
+            sender = self._logged_in(entry, list(candidates.values()))
+            self._try(entry, sender, list(candidates.values()))
         is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
         if not entry.operations and not is_locked:
             known = [f"{entry.prefix}/", *self._order.health_paths.get(entry.service, ())]
             known += [entry.prefix] if entry.prefix else []
             entry.source = "the paths that answer"
             found = search_paths(PathProbe(self._sender(entry)), self._hints, known)
-            self._try(entry, self._sender(entry), found)
+            if (sender := self._logged_in(entry, found)).headers:
+                found = search_paths(PathProbe(sender), self._hints, known)
+            self._try(entry, sender, found)
+
+    def _logged_in(self, entry: Entry, candidates: Sequence[Candidate]) -> HttpSender:
+        """Return a sender for an entry point, with the session of a new account if possible."""
+        if not self._may_write(entry):
+            return self._sender(entry)
+        account = AccountLogin(self._sender(entry), candidates)
+        entry.login, sender = account.open_session() or (account.template(), self._sender(entry))
+        return replace(self._sender(entry), headers=sender.headers)
+
+    def _may_write(self, entry: Entry) -> bool:
+        # A tool such as a database's admin page is not the system under test.
+        self._networks.sample()
+        behind = {server for client, server in self._networks.links if client == entry.service}
+        return self._order.may_write and bool({entry.service, *behind} & {*self._order.own})
 
     def _try(self, entry: Entry, sender: Sender, candidates: Sequence[Candidate]) -> None:
         firsts = [each.forms[0] for each in candidates]
@@ -201,11 +220,19 @@ class StackSurvey:
             if not each.is_harmless
         )
         harmless = [each for each in candidates if each.forms[0].is_harmless]
-        # A tool such as a database's admin page is not the system under test.
-        self._networks.sample()
-        behind = {server for client, server in self._networks.links if client == entry.service}
-        may_write = self._order.may_write and bool({entry.service, *behind} & {*self._order.own})
-        OperationTrials(entry, sender, self._networks).run(harmless, may_write=may_write)
+        if entry.login and entry.login.sign_up:
+            risky = [each for each in harmless if changes_account(each.forms[0])]
+            harmless = [each for each in harmless if each not in risky]
+            labels = (each.forms[0].label for each in risky if each.is_documented)
+            own = (entry.login.sign_up.label, entry.login.request.label)
+            entry.omitted += (f"{e} (it may change the account)" for e in labels if e not in own)
+        elif entry.login:
+            harmless = [e for e in harmless if e.forms[0].label != entry.login.request.label]
+        may_write = self._may_write(entry)
+        self._facts.links = sorted(self._networks.links)
+        has_worker = bool(set(self._facts.workers) - {entry.service})
+        trials = OperationTrials(entry, sender, self._networks, has_worker=has_worker)
+        trials.run(harmless, may_write=may_write)
 
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
@@ -225,7 +252,7 @@ class StackSurvey:
                     names = [f"/{service}", f"/api/{service}", *prefixes]
                     api, is_answered = api_through(probe, found[1], names)
                     if is_answered:
-                        yield f"the description of {service}", api
+                        yield f"the description of {plan_name(service)}", api
         for path, service in self._order.documents.items():
             document = load_document(self._order.root, path, set())
             api, is_answered = api_through(probe, document, prefixes)

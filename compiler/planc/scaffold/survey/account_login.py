@@ -1,0 +1,141 @@
+"""Creation of an account in the surveyed stack, and the login that unlocks its operations."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+from urllib.parse import parse_qsl, urlencode
+
+from planc.scaffold.request_templates import FIRST_NUMBER, FORM, KEY, Place, Request, filled, leaves
+from planc.scaffold.stack_facts import NEEDS_LOGIN, Login
+from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
+from planc.scaffold.survey.http_sender import HttpSender, Response
+from planc.scaffold.survey.path_search import LOG_IN, NO_ROUTE, SIGN_UP, Candidate
+
+_USER, _EMAIL, _PASSWORD = "planctester", "planctester@example.com", "Example-pass1!"
+_USUAL_BODIES = (
+    {"email": "", "password": ""},
+    {"username": "", "password": ""},
+    {"username": "", "email": "", "password": "", "name": "Example"},
+)
+_ACCOUNT = re.compile(
+    r"(?i)passw|/auth/|/(me|users?|accounts?|profiles?|refresh|api[_-]?keys?)(/(\d+|\W))?/?$"
+)
+_TOKEN = re.compile(r"(?i)(access|auth|id|jwt|session)?_?token|access|jwt|key")
+_SCHEMES = ("Bearer ", "Token ", "")
+_MAX_PROBES, _LOGINS, _LOGIN_SECONDS = 30, 25, 4.0
+
+
+def changes_account(request: Request) -> bool:
+    """Return whether a request may end a session or change the credentials."""
+    path = request.path.partition("?")[0]
+    return not request.is_read and any(each.search(path) for each in (_ACCOUNT, LOG_IN, SIGN_UP))
+
+
+class AccountLogin:
+    def __init__(self, sender: HttpSender, candidates: Sequence[Candidate]) -> None:
+        self._sender = sender
+        usable = [e for e in candidates if e.forms[0].is_harmless and not e.forms[0].has(KEY)]
+        posts = [each for each in usable if each.forms[0].method == "POST"]
+        self._logins = [each for each in posts if LOG_IN.search(each.forms[0].path)]
+        self._sign_ups = [each for each in posts if SIGN_UP.search(each.forms[0].path)]
+        firsts = [e.forms[0] for e in usable if not changes_account(e.forms[0])]
+        self._probes = sorted((e for e in firsts if not e.is_removal), key=lambda e: not e.is_read)
+
+    def open_session(self) -> tuple[Login, HttpSender] | None:
+        """Return a login that unlocks an operation, and a sender that has its session."""
+        for candidate in self._sign_ups if self._logins else ():
+            if (sign_up := self._accepted(candidate)) and (found := self._log_in(sign_up)):
+                return found
+        return None
+
+    def template(self) -> Login | None:
+        """Return the login with placeholders, for a user who has an account."""
+        for candidate in self._logins:
+            for form in _forms(candidate):
+                request = _with_account(form, "USER", "EMAIL", "PASSWORD")
+                if self._sender.send(request).status not in (0, 415, 422, *NO_ROUTE):
+                    # RFC 6749 names the field of a login by form.
+                    return Login(None, request, ("token" if request.json else "access_token",))
+        return None
+
+    def _log_in(self, sign_up: Request) -> tuple[Login, HttpSender] | None:
+        for candidate in self._logins:
+            # A field `username` often takes the email address.
+            for user in (_USER, _EMAIL):
+                request = self._accepted(candidate, user)
+                if request and (response := self._repeated(request)):
+                    for place, scheme, headers in _sessions(response):
+                        sender = replace(self._sender, headers=headers)
+                        if self._unlocks(sender):
+                            return Login(sign_up, request, place, scheme, response.seconds), sender
+        return None
+
+    def _accepted(self, candidate: Candidate, user: str = _USER) -> Request | None:
+        for form in _forms(candidate):
+            for _ in range(MAX_REPAIRS):
+                request = _with_account(form, user, _EMAIL, _PASSWORD)
+                response = self._sender.send(request)
+                if 200 <= response.status < 400:
+                    return request
+                if response.status in NO_ROUTE and not candidate.is_documented:
+                    break
+                if (better := repaired(request, response)) is None:
+                    break
+                form = better
+        return None
+
+    def _repeated(self, request: Request) -> Response | None:
+        """Return the last of many logins. A plan logs in often, so a rate limit would fail it."""
+        deadline = time.monotonic() + _LOGIN_SECONDS
+        for _ in range(_LOGINS):
+            if not 200 <= (response := self._sender.send(request)).status < 400:
+                return None
+            if time.monotonic() > deadline:
+                break
+        return response
+
+    def _unlocks(self, sender: HttpSender) -> bool:
+        return any(
+            self._sender.send(each, FIRST_NUMBER - 1).status in NEEDS_LOGIN
+            and sender.send(each, FIRST_NUMBER - 1).status not in (0, *NEEDS_LOGIN)
+            for each in self._probes[:_MAX_PROBES]
+        )
+
+
+def _forms(candidate: Candidate) -> list[Request]:
+    first = candidate.forms[0]
+    own = [e for e in candidate.forms if re.search("(?i)pass", f"{e.json}{e.text}")][:2]
+    usual = [replace(first, json=[each], text=None, headers={}) for each in _USUAL_BODIES]
+    form = replace(first, json=[], text="username=&password=", headers={"Content-Type": FORM})
+    # A server without validation would store an account that lacks the field of its login.
+    usual = usual[::-1] if SIGN_UP.search(first.path) else usual
+    return [*own, *usual, form] if candidate.is_documented else [*usual, *own, form]
+
+
+def _with_account(request: Request, user: str, email: str, password: str) -> Request:
+    """Return a request whose values are constant, and name one account."""
+    values = {"pass": password, "mail": email, "^(user_?(name)?|login|identifier)$": user}
+
+    def replaced(name: str, value: Any) -> Any:
+        if isinstance(value, dict):
+            return {key: replaced(key, item) for key, item in value.items()}
+        known = (new for pattern, new in values.items() if re.search(pattern, name.lower()))
+        return next(known, filled(value, 1)) if isinstance(value, str) else value
+
+    pairs = parse_qsl(request.text or "", keep_blank_values=True)
+    text = urlencode(replaced("", dict(pairs))) if pairs else request.text
+    return replace(request, json=[replaced("", each) for each in request.json], text=text)
+
+
+def _sessions(response: Response) -> Iterator[tuple[Place | None, str, dict[str, str]]]:
+    """Yield the place of a token, its scheme and its headers, for each way to use a response."""
+    for place, value in leaves(response.json):
+        is_text = isinstance(value, str) and value.isascii() and value.isprintable()
+        if is_text and place and _TOKEN.fullmatch(str(place[-1])):
+            yield from ((place, each, {"Authorization": each + value}) for each in _SCHEMES)
+    if response.cookies:
+        yield None, "", {"Cookie": "; ".join(response.cookies)}
