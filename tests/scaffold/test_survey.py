@@ -5,7 +5,9 @@ rely on.
 from __future__ import annotations
 
 import json
+import re
 import socket
+import textwrap
 import threading
 import uuid
 from collections.abc import Callable, Iterator
@@ -281,12 +283,18 @@ def test_a_login_is_found_in_source_code(serve: Serve) -> None:
 
 def test_without_a_sign_up_the_printed_lines_log_in(serve: Serve) -> None:
     app = members_only(is_described=True, scheme="Bearer ", signs_up=False)
-    _, _, summary = surveyed(serve(app))
+    summary = surveyed(serve(app))[2] + "\n"
 
     assert "operations on api need a login: GET /notes/{id}, POST /notes" in summary
     assert 'body "username=USER&password=PASSWORD"' in summary
     assert "returns json.access_token" in summary
-    assert "auth call api_account.log_in()" in summary
+    added = re.findall(r"(?m)(?:^ {6}.*\n)+", summary)
+    account, settings, check = (textwrap.dedent(each) for each in added)
+    text = (path := Path("plans/stack.plan")).read_text()
+    text = text.replace("  header Host", f"{settings}  header Host")
+    path.write_text(text.replace("fault recovery {\n", f"{account}fault recovery {{\n{check}"))
+    assert "auth call api_account.log_in()" in settings
+    assert main(["check"]) == 0
 
 
 @pytest.mark.parametrize(

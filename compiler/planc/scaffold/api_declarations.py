@@ -176,7 +176,7 @@ class ApiDeclarations:
             yield from self.session_lines(self._login)
         elif is_locked or any(each.is_secured for each in entry.requests):
             yield "# Some operations get past authentication only with credentials:"
-            yield '# header Authorization "Bearer TOKEN"'
+            yield '# header Authorization "Bearer {env.API_TOKEN}"'
         slowest = entry.slowest + (self._login.seconds if self._login else 0)
         yield from (f"timeout {max(_MIN_TIMEOUT, math.ceil(4 * slowest))}s", "}", "")
         if self._traffic:

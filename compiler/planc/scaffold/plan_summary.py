@@ -83,8 +83,8 @@ def _login_lines(api: ApiDeclarations, locked: list[Request]) -> Iterator[str]:
         yield f"  add to `client {api.client}`:"
         yield from (f"    {each}" for each in api.session_lines(login))
     else:
-        yield f"  add to `client {api.client}`, with a token that a fresh stack accepts:"
-        yield '    header Authorization "Bearer TOKEN"'
+        yield f"  add to `client {api.client}`, with an API_TOKEN that a fresh stack accepts:"
+        yield '    header Authorization "Bearer {env.API_TOKEN}"'
     usable = [
         each
         for each in locked
