@@ -45,8 +45,8 @@ class AccountLogin:
         firsts = [e.forms[0] for e in usable if not changes_account(e.forms[0])]
         self._probes = sorted((e for e in firsts if not e.is_removal), key=lambda e: not e.is_read)
 
-    def open_session(self) -> tuple[Login, HttpSender] | None:
-        """Return a login that unlocks an operation, and a sender that has its session."""
+    def open_session(self) -> tuple[Login, dict[str, str]] | None:
+        """Return a login that unlocks an operation, and the headers of its session."""
         for candidate in self._sign_ups if self._logins else ():
             if (sign_up := self._accepted(candidate)) and (found := self._log_in(sign_up)):
                 return found
@@ -62,16 +62,15 @@ class AccountLogin:
                     return Login(None, request, ("token" if request.json else "access_token",))
         return None
 
-    def _log_in(self, sign_up: Request) -> tuple[Login, HttpSender] | None:
+    def _log_in(self, sign_up: Request) -> tuple[Login, dict[str, str]] | None:
         for candidate in self._logins:
             # A field `username` often takes the email address.
             for user in (_USER, _EMAIL):
                 request = self._accepted(candidate, user)
                 if request and (response := self._repeated(request)):
                     for place, scheme, headers in _sessions(response):
-                        sender = replace(self._sender, headers=headers)
-                        if self._unlocks(sender):
-                            return Login(sign_up, request, place, scheme, response.seconds), sender
+                        if self._unlocks(replace(self._sender, headers=headers)):
+                            return Login(sign_up, request, place, scheme, response.seconds), headers
         return None
 
     def _accepted(self, candidate: Candidate, user: str = _USER) -> Request | None:

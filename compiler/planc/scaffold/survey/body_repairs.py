@@ -24,7 +24,7 @@ _UNWANTED = re.compile(r"(?i)should not exist|not allowed|unknown field|unrecogn
 _CHOICE = re.compile(
     r"""(?i)(?:one of(?: the following values)?:?|enum value\. expected) \W*(\w+)"""
 )
-_WANTED = (
+_WANTED: tuple[tuple[str, Any], ...] = (
     (r"(?i)e-?mail address|(an|valid) e-?mail", f"user{NUMBER}@example.com"),
     (r"(?i)(a|valid) url", f"https://example.com/{NUMBER}"),
     (r"(?i)(a|valid) uuid", f"00000000-0000-4000-8000-{DIGITS}"),

@@ -255,7 +255,9 @@ class OperationTrials:
         like_create = [replace(candidate.forms[0], json=create.json)] * candidate.is_guessed
         for form in (*like_create, *candidate.forms[:4]):
             request = _with_key(form)
-            self._record(candidate, request, response := self._send(request, key=key))
+            if better := repaired(request, response := self._send(request, key=key)):
+                response = self._send(request := better, key=key)
+            self._record(candidate, request, response)
             if response.is_ok:
                 return [request]
         return []

@@ -200,11 +200,10 @@ class StackSurvey:
 
     def _logged_in(self, entry: Entry, candidates: Sequence[Candidate]) -> HttpSender:
         """Return a sender for an entry point, with the session of a new account if possible."""
-        if not self._may_write(entry):
-            return self._sender(entry)
         account = AccountLogin(self._sender(entry), candidates)
-        entry.login, sender = account.open_session() or (account.template(), self._sender(entry))
-        return replace(self._sender(entry), headers=sender.headers)
+        session = account.open_session() if self._may_write(entry) else None
+        entry.login, headers = session or (None, {})
+        return replace(self._sender(entry), headers=headers)
 
     def _may_write(self, entry: Entry) -> bool:
         # A tool such as a database's admin page is not the system under test.
@@ -226,13 +225,16 @@ class StackSurvey:
             labels = (each.forms[0].label for each in risky if each.is_documented)
             own = (entry.login.sign_up.label, entry.login.request.label)
             entry.omitted += (f"{e} (it may change the account)" for e in labels if e not in own)
-        elif entry.login:
-            harmless = [e for e in harmless if e.forms[0].label != entry.login.request.label]
         may_write = self._may_write(entry)
         self._facts.links = sorted(self._networks.links)
         has_worker = bool(set(self._facts.workers) - {entry.service})
         trials = OperationTrials(entry, sender, self._networks, has_worker=has_worker)
         trials.run(harmless, may_write=may_write)
+        is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
+        if is_locked and may_write and not entry.login and isinstance(sender, HttpSender):
+            entry.login = login = AccountLogin(sender, harmless).template()
+            others = [e for e in entry.rejected if not login or e[0].label != login.request.label]
+            entry.rejected = others or entry.rejected
 
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
