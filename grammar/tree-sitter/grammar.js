@@ -655,10 +655,12 @@ module.exports = grammar({
       $.pick_one,
       $.pick_some,
       $.wait_until,
+      $.wait_within,
       $.wait,
       $.mark,
       $.together,
       $.eventually,
+      $.eventually_until,
       $.always,
       $.never,
       $.stays,
@@ -705,6 +707,8 @@ module.exports = grammar({
 
     wait_until: $ => seq('wait', 'until', $._observed, 'within', $._expr),
 
+    wait_within: $ => seq('wait', 'until', 'within', $._moment, $._observed),
+
     wait: $ => seq('wait', $._expr),
 
     mark: $ => seq('mark', $.text),
@@ -713,11 +717,13 @@ module.exports = grammar({
 
     eventually: $ => seq('eventually', 'within', $._moment, $._observed),
 
-    always: $ => seq('always', $._expr),
+    eventually_until: $ => seq('eventually', $._observed, 'within', $._expr),
 
-    never: $ => seq('never', $._expr),
+    always: $ => seq('always', $._observed),
 
-    stays: $ => seq('stays', 'for', $._moment, $._expr),
+    never: $ => seq('never', $._observed),
+
+    stays: $ => seq('stays', 'for', $._moment, $._observed),
 
     expect: $ => seq('expect', $._expectation),
 
@@ -971,6 +977,7 @@ module.exports = grammar({
 
     _declared_check: $ => choice(
       $.eventually,
+      $.eventually_until,
       $.always,
       $.never,
       $.stays,

@@ -10,6 +10,7 @@ from planc.analysis.expectation_resolver import ExpectationResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_resolver import FaultResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
+from planc.analysis.hidden_measure_checks import check_hidden_measure, comparison_of_variable
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.analysis.sql_interleaving_resolver import play
@@ -34,7 +35,12 @@ class StatementResolver:
         """Resolve the statements of a block in a new scope."""
         inner = scope.inner()
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
-        found = (self.statement(node, inner, context) for node in body)
+        found = []
+        for node in body:
+            check_hidden_measure(self.problems, node, inner)
+            found.append(self.statement(node, inner, context))
+            if comparison := comparison_of_variable(node, body, inner):
+                found.append(self.statement(comparison, inner, context))
         return tuple(each for each in found if each is not None)
 
     def statement(
@@ -134,8 +140,8 @@ class StatementResolver:
             return None
         return m.Abort(span=node.span, condition=found)
 
-    def monitored_condition(self, node: n.Expr, scope: Scope) -> m.Expression:
-        return condition(self.resolver, node, scope, "the condition")
+    def monitored_condition(self, node: n.Expr | n.CallOutcome, scope: Scope) -> m.Condition:
+        return resolve_condition(self.calls, node, scope, "the condition")
 
     def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
         return self.resolver.amount(node, scope, "duration", what, positive=True)

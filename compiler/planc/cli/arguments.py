@@ -91,13 +91,14 @@ class Parser(argparse.ArgumentParser):
     def paths(self, what: str = "plan files or folders (default: plans/)") -> None:
         self.add_argument("paths", nargs="*", metavar="PATHS", help=what)
 
-    def output_format(self) -> None:
+    def output_format(self, what: str = "diagnostics") -> None:
         self.option(
             "--output-format",
+            "--format",
             type=one_of("output format", OUTPUT_FORMATS),
             default="full",
             metavar="|".join(OUTPUT_FORMATS),
-            help="the format of diagnostics (default: full)",
+            help=f"the format of {what} (default: full)",
         )
 
     def switch(self, name: str, help: str, default: bool | None = False) -> None:

@@ -117,6 +117,7 @@ def _add_selection(parser: Parser) -> None:
         metavar="REF",
         help="scenarios that the changes since this commit can affect",
     )
+    option("--lf", action="store_true", help="scenarios that did not pass last time, as they ran")
     option("--watch", action="store_true", help="keep running the scenarios that each edit affects")
 
 
@@ -196,7 +197,7 @@ def _add_results(parser: Parser) -> None:
         action="store_true",
         help="fail if a scenario is skipped because a program or a capability is missing",
     )
-    parser.output_format()
+    parser.output_format("diagnostics; json adds the results")
 
 
 def reject_conflicts(options: argparse.Namespace) -> None:

@@ -52,14 +52,20 @@ def _called_nodes(target: m.Expression | None, form: Form) -> Form:
     return strictness.ONE_NODE if target is None or target.type == "cluster" else form
 
 
-def compare_outcomes(differ: Differ, old: m.CallOutcome, new: m.CallOutcome, scope: Scope) -> None:
-    """Compare the required outcomes of two calls."""
+def compare_outcomes(
+    differ: Differ, old: m.CallOutcome, new: m.CallOutcome, scope: Scope, *, forbidden: bool = False
+) -> None:
+    """Compare the required outcomes of two calls, or those that `never` forbids."""
     compare_calls(differ, old.call, new.call, scope)
     before, after = differ.forms(old.has, new.has, scope)
     if before is not None and after is not None:
+        if forbidden:
+            before, after = ("not", before), ("not", after)
         verdict = condition_comparison.compare_conditions(before, after, differ.columns)
     elif old.form == new.form:
         verdict = None
+    elif forbidden:
+        verdict = DIFFERENT
     elif _implied_outcome(old.form, before) == new.form:
         verdict = WEAKER
     else:

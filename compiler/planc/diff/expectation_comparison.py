@@ -102,8 +102,8 @@ def compare_condition(
     never: tuple[bool, bool] = (False, False),
 ) -> None:
     """Compare two conditions. `never` states for each one whether it is negated."""
-    if isinstance(old, m.CallOutcome) and isinstance(new, m.CallOutcome):
-        call_comparison.compare_outcomes(differ, old, new, scope)
+    if isinstance(old, m.CallOutcome) and isinstance(new, m.CallOutcome) and never[0] == never[1]:
+        call_comparison.compare_outcomes(differ, old, new, scope, forbidden=never[0])
         return
     before, after = (
         ("not", form) if each else form

@@ -90,7 +90,7 @@ class Actions:
                 return planc("do_eventually", observed(exprs, condition), limit)
             case m.Stays(condition=condition, duration=duration):
                 limit = keyword("seconds", exprs.number(duration))
-                return planc("do_stays", exprs.lower(condition), limit)
+                return planc("do_stays", observed(exprs, condition), limit)
         raise TypeError(f"{node.kind} is not an action")
 
     def given(self, use: m.FaultUse) -> list[Code]:

@@ -103,9 +103,9 @@ class ScenarioBodyWriter:
             case m.Mark(name=name):
                 return call("s.mark", self.exprs.lower(name))
             case m.Always(condition=condition):
-                return call("s.always", self.exprs.lower(condition))
+                return call("s.always", observed(self.exprs, condition))
             case m.Never(condition=condition):
-                return call("s.never", self.exprs.lower(condition))
+                return call("s.never", observed(self.exprs, condition))
 
     def awaited(self, node: m.Statement) -> Call:
         exprs = self.exprs
@@ -120,7 +120,7 @@ class ScenarioBodyWriter:
                 return call("s.eventually", observed(exprs, condition), limit)
             case m.Stays(condition=condition, duration=duration):
                 limit = keyword("seconds", exprs.number(duration))
-                return call("s.stays", exprs.lower(condition), limit)
+                return call("s.stays", observed(exprs, condition), limit)
             case m.Expect(expectation=expectation):
                 return call("s.expect", *expectation_arguments(exprs, expectation))
             case m.Abort(condition=condition):
@@ -162,9 +162,9 @@ class ScenarioBodyWriter:
                 actions = self.actions.arguments(body, node)
                 return call("run.at", self.exprs.number(when), *actions)
             case m.Always(condition=condition):
-                return call("run.always", self.exprs.lower(condition))
+                return call("run.always", observed(self.exprs, condition))
             case m.Never(condition=condition):
-                return call("run.never", self.exprs.lower(condition))
+                return call("run.never", observed(self.exprs, condition))
         return call("run.do", self.actions.lower(node))
 
     def branch(self, node: m.RepeatTimes | m.For | m.When, depth: int) -> None:
@@ -176,7 +176,7 @@ class ScenarioBodyWriter:
                 self.loop(node, depth)
                 return
             case m.When(condition=condition):
-                code = call("s.when", self.exprs.lower(condition))
+                code = call("s.when", observed(self.exprs, condition))
                 self.write(code, depth, node, before="if await ", after=":")
         self.block(node.body, depth + 1)
         if isinstance(node, m.When) and node.otherwise:

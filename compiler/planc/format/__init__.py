@@ -1,8 +1,8 @@
 """Source formatter for `.plan` files, with one style and no options.
 
-It changes only whitespace between tokens, so comments keep their position and the meaning cannot
-change. The style has two spaces per block level, one statement per line, aligned settings and
-tables, and at most one consecutive blank line.
+Apart from moving a deadline to its canonical side, it changes only whitespace between tokens, so
+comments keep their position and the meaning cannot change. The style has two spaces per block
+level, one statement per line, aligned settings and tables, and at most one consecutive blank line.
 """
 
 from __future__ import annotations

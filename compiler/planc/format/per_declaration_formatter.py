@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from planc.format.blank_lines import separate_declarations, trim
 from planc.format.columns import in_columns, with_comments
+from planc.format.deadlines import with_canonical_deadlines
 from planc.format.layout import Layout, Line
 from planc.syntax.nodes import Comment
 from planc.syntax.token_recorder import Token
@@ -36,6 +37,7 @@ class ChunkLayout:
                     *(comment.span.end for comment in comments[-1:])])  # fmt: skip
         self.newlines = text.count("\n", last)
         """The number of newlines after the last token or comment."""
+        tokens = with_canonical_deadlines(tokens, comments)
         self.top_lines = tuple(_top_lines(Layout(text, tokens, comments).lines()))
 
 

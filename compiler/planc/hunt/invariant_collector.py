@@ -60,7 +60,9 @@ def _single_cluster_invariants(scenario: m.Scenario) -> Iterator[tuple[str, Span
             if (
                 len(keys) == 1
                 and all(each.means == "cluster" for each in references)
-                and not any(isinstance(part, m.NodeReference | m.Measure) for part in parts)
+                and not any(
+                    isinstance(part, m.NodeReference | m.Measure | m.CallOutcome) for part in parts
+                )
             ):
                 yield keys.pop(), statement.span, {each.span for each in references}
 

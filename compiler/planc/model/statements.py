@@ -130,20 +130,20 @@ class Eventually(Item):
 
 class Always(Item):
     kind: Literal["always"] = "always"
-    condition: Expression
+    condition: Condition
     invariant: bool = False
 
 
 class Never(Item):
     kind: Literal["never"] = "never"
-    condition: Expression
+    condition: Condition
     invariant: bool = False
 
 
 class Stays(Item):
     kind: Literal["stays"] = "stays"
     duration: Expression
-    condition: Expression
+    condition: Condition
     invariant: bool = False
 
 

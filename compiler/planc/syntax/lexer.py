@@ -44,6 +44,8 @@ _NAMES_WHEN_CALLED = frozenset(
     }
 )
 """Keywords that are names before `(`, so that older plans with such faults or operations parse."""
+_DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\b)[\w(]")
+"""What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _LINE_BREAK = re.compile(r"\s*")
 
@@ -172,6 +174,8 @@ class Lexer:
         kind = LITERALS.get(self.text[start:end], "NAME")
         if kind in _NAMES_WHEN_CALLED and self.text.startswith(("(", "."), end) and "NAME" in row:
             kind = "NAME"
+        elif kind == "WITHIN" and self.kind == "UNTIL":
+            kind = kind if kind in row and _DEADLINE_FOLLOWS.match(self.text, end) else "NAME"
         elif kind not in row:
             kind = "NAME"
             if "NAME" not in row and "DASHED" in row:

@@ -349,12 +349,12 @@ class Eventually(Node):
 
 
 class Always(Node):
-    condition: Expr
+    condition: Expr | CallOutcome
     invariant: bool = False
 
 
 class Never(Node):
-    condition: Expr
+    condition: Expr | CallOutcome
     invariant: bool = False
 
 
@@ -364,7 +364,7 @@ class Abort(Node):
 
 class Stays(Node):
     duration: Expr
-    condition: Expr
+    condition: Expr | CallOutcome
     invariant: bool = False
 
 

@@ -21,7 +21,7 @@ TEXTMATE = FOLDER.parent / "textmate"
 WORDS = FOLDER / "keywords.json"
 STAMP = TREE_SITTER / "src" / "grammar.sha256"
 """The hash of the grammar.js from which the committed parser was generated."""
-INSTALL = "cargo install tree-sitter-cli --version 0.25.10 --no-default-features"
+INSTALL = "cargo install tree-sitter-cli --version 0.26.7 --no-default-features"
 
 
 def files() -> dict[Path, str]:

@@ -10,6 +10,7 @@ from planc_runtime.controls.controls_for_conditions import names_nodes
 from planc_runtime.controls.detection_requirement_types import Requirement, Requirements
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.plan.builtin_functions import CountBy
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import AsyncExpr, Expr, Field, Probe, subexpressions, value_of
 from planc_runtime.plan.node_targets import FilteredNodes, InRole
@@ -26,6 +27,8 @@ class InvariantCheck:
 
 def invariant_requirements(check: InvariantCheck, run: Run) -> Requirements:
     parts = list(subexpressions(check.condition))
+    if isinstance(check.condition, CallCondition):
+        return Requirements(exempt="no control is derived for a call in `always` or `never`")
     if any(isinstance(part, AsyncExpr) and part.query[0] != "ready" for part in parts):
         return Requirements(exempt="no control changes metrics, resources or what `python` returns")
     if any(map(_reads_status, parts)):

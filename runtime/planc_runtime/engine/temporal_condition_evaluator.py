@@ -12,8 +12,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.controls.controller import Controller
@@ -105,8 +107,10 @@ class Conditions:
                     await asyncio.sleep(_CALL_RETRY_INTERVAL)
         return None, last
 
-    async def sample_call(self, condition: CallCondition, since: float) -> Sample:
-        """Make a call on every node that it names. The condition has to hold on each of them."""
+    async def sample_call(
+        self, condition: CallCondition, since: float, wanted: bool = True
+    ) -> Sample:
+        """Make a call on every node that it names. The condition has to be `wanted` on each."""
         try:
             samples = await self.fanout.on_each_node(
                 condition.step,
@@ -117,21 +121,23 @@ class Conditions:
         except Inconclusive as no_target:
             return Sample(None, unknowns=[no_target.message])
         except StepFailed as no_target:
-            if condition.wanted in ("fails", "late"):
+            if condition.wanted in ("fails", "late") and wanted:
                 return Sample(None, unknowns=[f"the call was never sent: {no_target.message}"])
-            return Sample(False, [no_target.message])
+            return Sample(False if wanted else None, [no_target.message])
         except Missing as missing:
             return Sample(None, [missing.message])
         if len(samples) == 1:
             return next(iter(samples.values()))
         refuted = {
-            node: each for node, each in samples.items() if not each.holds and not each.unseen
+            node: each
+            for node, each in samples.items()
+            if each.holds is not wanted and not each.unseen
         }
         deciding = (
             refuted or {node: each for node, each in samples.items() if each.unseen} or samples
         )
         return replace(
-            next(iter(deciding.values())),
+            min(deciding.values(), key=lambda each: not wanted and not each.holds),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
             doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
             unknowns=[
@@ -190,8 +196,11 @@ class Conditions:
         monitor = self.monitor(condition, True, None)
         wanted = f"true for {seconds:g} s: {describe(condition)}"
         try:
-            async with asyncio.timeout(seconds):
-                await monitor.watch(until_violated=True)
+            if isinstance(monitor, CallMonitor):
+                await monitor.watch_for(seconds)
+            else:
+                async with asyncio.timeout(seconds):
+                    await monitor.watch(until_violated=True)
         except TimeoutError:
             pass
         except asyncio.CancelledError:
@@ -220,7 +229,12 @@ class Conditions:
         self, condition: Any, wanted: bool, location: SourceLocation | None
     ) -> InvariantMonitor:
         """Return a monitor for `always` if `wanted` is true, and for `never` otherwise."""
-        return InvariantMonitor(
+        make = (
+            partial(CallMonitor, conditions=self)
+            if isinstance(condition, CallCondition)
+            else InvariantMonitor
+        )
+        return make(
             condition,
             wanted,
             self.topology,
@@ -348,10 +362,13 @@ class InvariantMonitor:
         await self.once()
         await self.controls.invariant_observed(self, last=True)
 
-    async def once(self) -> None:
-        sample = await sample_condition(
+    async def sample(self) -> Sample:
+        return await sample_condition(
             self.condition, self.context, self.observations, self.since, self.quiet
         )
+
+    async def once(self) -> None:
+        sample = await self.sample()
         self.roles.update(dict.fromkeys(sample.roles))
         if sample.holds is None:
             self.unknown = evidence(sample)
@@ -397,3 +414,41 @@ class InvariantMonitor:
             self.recorder.record_expectation(
                 self.location, f"{keyword} {describe(self.condition)}", self.verdict()
             )
+
+
+@dataclass(slots=True)
+class CallMonitor(InvariantMonitor):
+    """Monitor that repeats a call, instead of following the observations of nodes."""
+
+    conditions: Conditions = field(kw_only=True)
+
+    async def watch(self, *, until_violated: bool = False) -> None:
+        await self.watch_for(math.inf)
+
+    async def watch_for(self, seconds: float) -> None:
+        """Repeat the call until it violates the condition or the time is over.
+
+        The last call is awaited. Dropping it would let a node pass that has stopped responding.
+        """
+        await self.once()
+        while self.violation is None and (left := self.since + seconds - self.context.now()) > 0:
+            await asyncio.sleep(min(_CALL_RETRY_INTERVAL, left))
+            await self.once()
+            if left <= _CALL_RETRY_INTERVAL:
+                return
+
+    async def sample(self) -> Sample:
+        condition, wanted = self.condition, self.wanted
+        # A call that never succeeds needs the same evidence of a rejection as one that always fails.
+        is_inverted = not wanted and condition.wanted == "ok"
+        if is_inverted:
+            condition, wanted = replace(condition, wanted="fails"), True
+        found = await self.conditions.sample_call(condition, self.context.now(), wanted)
+        if wanted and found.holds and found.doubt:
+            return Sample(None, found.seen, [found.doubt])
+        if found.holds is None:
+            # A response without the fields of `has` violates a requirement, as it fails `expect`.
+            if wanted and not found.unknowns:
+                return replace(found, holds=is_inverted, seen=evidence(found))
+            return replace(found, unknowns=found.unknowns or evidence(found))
+        return replace(found, holds=found.holds is not is_inverted)

@@ -121,7 +121,13 @@ class StatementChecker:
             case m.WaitUntil() | m.Eventually():
                 check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
                 self._check_call(statement.condition, names)
-            case m.Wait() | m.Stays():
+            case m.Always() | m.Never():
+                self._check_call(statement.condition, names)
+            case m.Stays():
+                check_amount(evaluator, limits.DURATION, statement.duration, names)
+                evaluator.visit(statement.duration, names)
+                self._check_call(statement.condition, names)
+            case m.Wait():
                 check_amount(evaluator, limits.DURATION, statement.duration, names)
                 evaluator.visit(statement, names)
             case m.Abort(condition=m.ExpectCondition(condition=subject)):

@@ -60,7 +60,7 @@ def _parser() -> Parser:
     parser.reports()
     parser.option("--most", type=whole_number(1, limits.CAP), default=20, metavar="N",
                   help="maximum number of entries in each list (default: 20)")  # fmt: skip
-    parser.option("--format", type=one_of("format", FORMATS), default="text",
+    parser.option("--format", "--output-format", type=one_of("format", FORMATS), default="text",
                   metavar="|".join(FORMATS), help="output format (default: text)")  # fmt: skip
     return parser
 

@@ -71,12 +71,25 @@ if TYPE_CHECKING:
 def main(arguments: Sequence[str]) -> int:
     own, extra = split(arguments)
     options = run_parser().read(own)
+    if options.output_format == "json":
+        from planc.cli.output.run_document import print_document
+
+        return print_document(options, lambda: _run(options, own, extra))
+    return _run(options, own, extra)
+
+
+def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if "--pdb" in extra:
         options.pdb = True
         extra.remove("--pdb")
     paths = without_tests(options.paths)
     project = Project.of(paths)
     profile = choose(project.config, options.profile)
+    if options.lf:
+        from planc.cli.last_failed import LastFailed
+
+        options.last_failed = LastFailed.read(project.reports(options.reports))
+        options.last_failed.restore_conditions(options)
     options.backend_chosen = bool(options.on or (profile and profile.backend))
     complete(options, project.config, profile)
     require_backend(options.on)
@@ -110,6 +123,7 @@ def main(arguments: Sequence[str]) -> int:
         usage = kubernetes_options.usage_of(options, target, project, selection)
         return show_dry_run(project, target, usage)
     with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
+        options.report_dir = directory
         run = _Run(options, extra, project, compiled, selection, directory)
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
@@ -368,6 +382,8 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
     for bug in options.plant.split(",") if options.plant else ():
         compiled.require_plant(bug)
     selection = Selection(compiled, tuple(named))
+    if options.lf:
+        selection = options.last_failed.narrow(selection)
     if options.severity:
         selection = selection.narrowed(at_least(options.severity))
         if not selection.compiled.plans:

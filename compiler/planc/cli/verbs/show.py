@@ -32,6 +32,7 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.add_argument(
         "--format",
+        "--output-format",
         type=one_of("format", FORMATS),
         default="text",
         metavar="|".join(FORMATS),

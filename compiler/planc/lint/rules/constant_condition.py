@@ -54,7 +54,7 @@ def _condition(part: object) -> m.Expression | None:
             | m.Never(condition=condition)
             | m.Stays(condition=condition)
         ):
-            return condition
+            return condition.has if isinstance(condition, m.CallOutcome) else condition
         case (
             m.WaitUntil(condition=condition) | m.When(condition=condition) | m.Run(until=condition)
         ):

@@ -91,6 +91,9 @@ class Statements(Expectations):
     def wait_until(self, span: Span, children: Children) -> n.WaitUntil:
         return n.WaitUntil(span, _wait_condition(children[0]), children[1])
 
+    def wait_within(self, span: Span, children: Children) -> n.WaitUntil:
+        return self.wait_until(span, children[::-1])
+
     def mark(self, span: Span, children: Children) -> n.Mark:
         return n.Mark(span, children[0])
 
@@ -100,17 +103,20 @@ class Statements(Expectations):
     def eventually(self, span: Span, children: Children) -> n.Eventually:
         return n.Eventually(span, children[0], _wait_condition(children[1]))
 
+    def eventually_until(self, span: Span, children: Children) -> n.Eventually:
+        return self.eventually(span, children[::-1])
+
     def always(self, span: Span, children: Children) -> n.Always:
-        return n.Always(span, children[0])
+        return n.Always(span, _wait_condition(children[0]))
 
     def abort(self, span: Span, children: Children) -> n.Abort:
         return n.Abort(span, children[0])
 
     def never(self, span: Span, children: Children) -> n.Never:
-        return n.Never(span, children[0])
+        return n.Never(span, _wait_condition(children[0]))
 
     def stays(self, span: Span, children: Children) -> n.Stays:
-        return n.Stays(span, children[0], children[1])
+        return n.Stays(span, children[0], _wait_condition(children[1]))
 
     def invariant(self, span: Span, children: Children) -> n.Node:
         check: n.Node = with_fields(children[0], span=span, invariant=True)
