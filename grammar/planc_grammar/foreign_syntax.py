@@ -19,6 +19,7 @@ class RewriteRule:
     line: re.Pattern[str] | None
     inside: tuple[str, ...] | None
     code: str
+    is_lexical: bool
 
     def fits(self, line: str, inside: str) -> bool:
         """Return whether the rule applies to this line in a block of kind `inside`."""
@@ -69,6 +70,7 @@ def load_rewrite_rules() -> tuple[RewriteRule, ...]:
             line=re.compile(row["line"], re.IGNORECASE) if "line" in row else None,
             inside=tuple(row["inside"]) if "inside" in row else None,
             code=row.get("code", "PLC0156"),
+            is_lexical=row.get("lexical", False),
         )
         for row in tomllib.loads(_read())["rule"]
     )

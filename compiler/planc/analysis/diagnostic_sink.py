@@ -24,7 +24,7 @@ _MAX_WITH_SUGGESTIONS = 100
 """The number of diagnostics after which expensive suggestions are no longer computed."""
 _MAX_CANDIDATES = 1000
 """The maximum number of known names with which an unknown name is compared."""
-_CAUSED_BY_FOREIGN_SYNTAX = (
+CAUSED_BY_FOREIGN_SYNTAX = (
     "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
     "wrong-type",
 )  # fmt: skip
@@ -80,7 +80,7 @@ class DiagnosticSink:
     def _report_foreign_syntax(self, name: str, span: Span) -> bool:
         """Report a line in another language's syntax as a whole, and return whether it was."""
         if (
-            not (name.startswith("unknown-") or name in _CAUSED_BY_FOREIGN_SYNTAX)
+            not (name.startswith("unknown-") or name in CAUSED_BY_FOREIGN_SYNTAX)
             or self.total > _MAX_WITH_SUGGESTIONS
         ):
             return False

@@ -53,6 +53,8 @@ class Diagnostic:
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
     severity: Severity = Severity.ERROR
+    is_certain: bool = False
+    """Whether the fix of an error compiles, invents nothing and has no rival."""
 
     @property
     def sort_key(self) -> tuple[str, int, int, int, str, str]:

@@ -23,7 +23,7 @@ def nearest(word: str, known: Iterable[str]) -> str | None:
         if abs(len(candidate) - len(word)) > limit:
             continue
         same_prefix = candidate[:2].lower() == lowered[:2]
-        found = (_distance(lowered, candidate.lower()), -same_prefix, candidate)
+        found = (distance(lowered, candidate.lower()), -same_prefix, candidate)
         if found[0] <= limit and found[0] < len(word) and (best is None or found < best):
             best = found
     return best[2] if best else _reordered(lowered, known)
@@ -54,7 +54,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     return f"did you mean `{found}`?" if found else ""
 
 
-def _distance(a: str, b: str) -> int:
+def distance(a: str, b: str) -> int:
     second_previous_row: list[int] = []
     previous_row = list(range(len(b) + 1))
     for i, left in enumerate(a, 1):

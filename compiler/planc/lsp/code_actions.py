@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 
 from lsprotocol import types as lsp
 
-from planc.diagnostics import Diagnostic, Edit
+from planc.diagnostics import Diagnostic, Edit, Severity
 from planc.lint.fixes import select_edits
 from planc.lsp.diagnostic_conversion import PositionsOf, UriOf, diagnostic, range_of
 
@@ -27,8 +27,10 @@ class Actions:
         if wanted(lsp.CodeActionKind.QuickFix):
             overlapping = (x for x in self.found if x.span.start <= end and start <= x.span.end)
             result = [self._fix(each) for each in overlapping]
-        if wanted(FIX_ALL) and self.found:
-            edits = [edit for each in select_edits(self.found).values() for edit in each]
+        # Editors run this action on saving, where a guess would go unnoticed.
+        safe = [x for x in self.found if x.is_certain or x.severity is not Severity.ERROR]
+        if wanted(FIX_ALL) and safe:
+            edits = [edit for each in select_edits(safe).values() for edit in each]
             title = "Fix all auto-fixable problems"
             result.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
         return result

@@ -23,6 +23,7 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import IO
 
+from planc.advice import advise
 from planc.analysis import Analyzer
 from planc.analysis import Project as Analysed
 from planc.diagnostics import Diagnostic, Diagnostics
@@ -65,7 +66,7 @@ class ProjectChecker:
         plans = {path: analyzer.plan(path) for path in sorted(paths)}
         found: dict[str, list[Diagnostic]] = {path: [] for path in parsed}
         linted = lint(analyzer, plans, {path: each[0] for path, each in parsed.items()})
-        for each in Diagnostics([*project.problems.all(), *linted]):
+        for each in Diagnostics([*advise(analyzer, project.problems.all()), *linted]):
             found.setdefault(each.span.path, []).append(each)
         self._parsed_files = parsed
         sources = {path: each[0] for path, each in parsed.items() if found[path]}

@@ -32,6 +32,8 @@ class Build:
         self.plan_cache = plan_cache
         self.project = Project(Path(inputs.root), self.read, inputs.data)
         self.analyzer = Analyzer(self.project)
+        self._advised: dict[tuple[Diagnostic, ...], list[Diagnostic]] = {}
+        """Many plans can share the errors of one library."""
 
     def read(self, path: str) -> tuple[File, list[Diagnostic]]:
         return parse(self.source(path))
@@ -47,12 +49,24 @@ class Build:
 
     # --- one plan -------------------------------------------------------------------------------
 
+    def diagnostics(self, path: str) -> list[Diagnostic]:
+        """Return the diagnostics of an analysed file and its libraries, with compiled advice."""
+        file = self.project.load(path)
+        found = tuple(each for each in self.project.problems.all() if file.is_affected_by(each))
+        if all(each.severity is not Severity.ERROR for each in found):
+            return list(found)
+        from planc.advice import advise
+
+        if found not in self._advised:
+            self._advised[found] = advise(self.analyzer, found)
+        return self._advised[found]
+
     def plan(self, path: str, *, modules: bool) -> Entry:
         """Build one plan or library and cache the result."""
         plan = self.analyzer.plan(path) or library(self.analyzer, path)
         file = self.project.load(path)
         reachable_paths = [path, *(each.path for each in file.reach())]
-        found = [each for each in self.project.problems.all() if file.is_affected_by(each)]
+        found = self.diagnostics(path)
         failed = any(each.severity is Severity.ERROR for each in found)
 
         value: dict[str, object] = {

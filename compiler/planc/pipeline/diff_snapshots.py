@@ -117,8 +117,7 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
     for done, path in enumerate(paths, 1):
         model = build.model(path)
         file = build.project.load(path)
-        invalid = tuple(each for each in build.project.problems.all()
-                      if each.severity is Severity.ERROR and file.is_affected_by(each))  # fmt: skip
+        invalid = tuple(e for e in build.diagnostics(path) if e.severity is Severity.ERROR)
         if invalid:
             broken[path] = invalid
         elif model is not None:

@@ -63,9 +63,7 @@ def lint_files(
     for done, path in enumerate(unique_paths, 1):
         model = build.model(path)
         reachable_files = {each.path: each for each in build.project.load(path).reach()}
-        invalid = [each for each in build.project.problems.all()
-                 if each.severity is Severity.ERROR
-                 and build.project.load(path).is_affected_by(each)]  # fmt: skip
+        invalid = [each for each in build.diagnostics(path) if each.severity is Severity.ERROR]
         errors += invalid
         if not any(each.span.path == path for each in invalid):
             files.append(_file(build, path))

@@ -1,4 +1,4 @@
-"""In-place rewriting of plan files, for `planc fmt` and `planc lint --fix`."""
+"""In-place rewriting of plan files, for `planc fmt` and the option `--fix`."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
+from planc.pipeline import Result
 
 
 def rewrite(path: Path, text: str) -> None:
@@ -14,3 +15,13 @@ def rewrite(path: Path, text: str) -> None:
         write_atomically(path, text)
     except OSError as error:
         raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
+
+
+def fix_errors(result: Result) -> list[str]:
+    """Apply the certain fixes to the checked files, and return the paths of those that changed."""
+    from planc.pipeline.certain_fixes import fixed_texts
+
+    texts = fixed_texts(result.root, [plan.path for plan in result.plans])
+    for path, text in texts.items():
+        rewrite(Path(result.root, path), text)
+    return list(texts)

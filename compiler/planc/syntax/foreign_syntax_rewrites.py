@@ -36,7 +36,7 @@ _Reason = tuple[str, str, str]
 """A message, its diagnostic code and the text that it refers to."""
 _MASK_BASE = 0xF0000
 """The first of the private-use characters that mask the content of strings."""
-_MAX_LINE_LENGTH = 300
+MAX_LINE_LENGTH = 300
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,7 +121,7 @@ def suggest_rewrite(line: Line, inside: str) -> Diagnostic | None:
 
 def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
     """Return a valid rewrite of a line, or None. The rewrite can use names from `file`."""
-    if len(line) > _MAX_LINE_LENGTH:
+    if len(line) > MAX_LINE_LENGTH:
         return None
     current, first = _normalize_quotes(_collapse_spaces(line))
     texts = _TEXT.findall(current)
@@ -149,6 +149,17 @@ def find_rewrite(line: str, inside: str, file: str) -> Rewrite | None:
                 end,
             )
     return None
+
+
+def normalize(line: str, inside: str) -> str:
+    """Return a line with the language's own quotes, units and operators. It may be invalid."""
+    current, _ = _normalize_quotes(_collapse_spaces(line))
+    texts = _TEXT.findall(current)
+    current = _mask_strings(current)
+    for rule in load_rewrite_rules():
+        if rule.is_lexical and rule.fits(current, inside):
+            current, _ = _apply_rule(rule, current)
+    return _unmask_strings("\n".join(" ".join(e.split()) for e in current.split("\n")), texts)
 
 
 def is_valid_in(text: str, inside: str) -> bool:

@@ -11,6 +11,9 @@ from planc.syntax.foreign_syntax_rewrites import is_valid_in
 _REMOVABLE = frozenset(
     {":", "=", ",", ";", "->", "-", "the", "a", "an", "is", "from", "with", "port"}
 )
+_PREPOSITIONS = frozenset(
+    {"if", "in", "into", "of", "on", "to", "by", "for", "at", "as", "over", "via", "using", "when"}
+)
 
 
 def repair_line(context: ErrorContext) -> str | None:
@@ -27,9 +30,11 @@ def repair_line(context: ErrorContext) -> str | None:
         each for each in insertable_tokens(context.expected) if each != "-"
     ]  # A minus is valid almost anywhere.
     is_argument = re.search(rf"\([^()]*\b{re.escape(word)}\b[^()]*\)", before)
+    # Replacing any other word would change the meaning, as in `delete pod` for `delete data`.
+    is_connective = word in _REMOVABLE | _PREPOSITIONS or not word.isalnum()
     strategies = (
         [f'{before}"{{{word}}}"{after}'] if is_argument and "TEXT" in context.expected else [],
-        [f"{before.rstrip()} {each} {after.lstrip()}" for each in insertable],
+        [f"{before.rstrip()} {each} {after.lstrip()}" for each in insertable if is_connective],
         [f"{before.rstrip()} {after.lstrip()}"] if word in _REMOVABLE else [],
         [f"{before.rstrip()} {each} {word}{after}" for each in insertable],
     )

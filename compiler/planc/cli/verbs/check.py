@@ -7,6 +7,7 @@ options, therefore avoids importing argparse and everything else that it does no
 from __future__ import annotations
 
 import os
+import sys
 
 from planc.exit_status import CLEAN, FINDINGS
 
@@ -47,12 +48,21 @@ def _with_options(arguments: Sequence[str]) -> int:
     )
     parser.paths()
     parser.backend("also report what this backend cannot do on this host")
+    parser.option("--fix", action="store_true", help="first apply the fixes that are certain")
     parser.output_format()
     options = parser.read(arguments)
     if options.on:
         require_backend(options.on)
     on = [options.on] if options.on else []
-    return _report_result(Project.of(options.paths).check(options.paths, on), options.output_format)
+    project = Project.of(options.paths)
+    result = project.check(options.paths, on)
+    if options.fix and result.has_errors:
+        from planc.project.plan_writer import fix_errors
+
+        for path in fix_errors(result):
+            print(f"fixed {path}", file=sys.stderr)
+        result = project.check(options.paths, on)
+    return _report_result(result, options.output_format)
 
 
 def _report_result(result: Result, output_format: str) -> int:

@@ -25,7 +25,11 @@ def main(arguments: Sequence[str]) -> int:
         statuses={FINDINGS: "the backend `local` cannot inject network faults on this host"},
     )
     parser.add_argument(
-        "--format", "--output-format", choices=("text", "json"), default="text", help="output format (default: text)"
+        "--format",
+        "--output-format",
+        choices=("text", "json"),
+        default="text",
+        help="output format (default: text)",
     )
     options = parser.read(arguments)
     require_backend("local")

@@ -76,7 +76,10 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.section("output")
     parser.option(
-        "--format", "--output-format", choices=("text", "json"), help="json prints a line per verdict (default: text)"
+        "--format",
+        "--output-format",
+        choices=("text", "json"),
+        help="json prints a line per verdict (default: text)",
     )
     options = parser.read(arguments)
     if options.list:

@@ -1,0 +1,31 @@
+"""Driver for `planc check --fix`, which applies the fixes that are certain."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from planc.lint.fixes import apply, select_edits
+from planc.pipeline.build import Build
+from planc.pipeline.lint_driver import EditedInputs
+
+_MAX_ROUNDS = 5
+"""A fix can reveal further errors, so the fixed text is checked again."""
+
+
+def fixed_texts(root: str, paths: Sequence[str]) -> dict[str, str]:
+    """Return the new text of each of these files that has a certain fix. Nothing is written."""
+    texts: dict[str, str] = {}
+    for _ in range(_MAX_ROUNDS):
+        build = Build(EditedInputs(root, texts), None)
+        certain = []
+        for path in paths:
+            build.analyzer.plan(path)
+            # A file that could not be decoded exactly must not be written back.
+            if not build.source(path).problems:
+                found = build.diagnostics(path)
+                certain += [each for each in found if each.is_certain and each.span.path == path]
+        if not certain:
+            break
+        for path, edits in select_edits(certain).items():
+            texts[path] = apply(build.source(path).text, edits)
+    return texts
