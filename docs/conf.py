@@ -55,7 +55,7 @@ _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 # Links to files of the repository that are not pages. They have no target on the site.
 _OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
 _PARTS = {
-    "Start": ["tutorial", "concepts", "install", "troubleshooting"],
+    "Start": ["tutorial", "language", "concepts", "install", "troubleshooting"],
     "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/cross-service", "reference/lifecycle",

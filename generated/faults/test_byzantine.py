@@ -142,3 +142,36 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
 
     # > expect again == 42
     await s.expect(again == 42)
+
+
+# > scenario "a juror is heard again after a recess" {
+@planc.scenario(
+    PLAN,
+    "a juror is heard again after a recess",
+    clusters=[jury],
+    timeout=60.0,
+    needs=["inject_hook"],
+)
+async def test_a_juror_is_heard_again_after_a_recess(s: planc.Scenario) -> None:
+
+    # > inject recess into jury.west1
+    await s.do(planc.inject("inject_hook", planc.node(jury, "west1"), "recess"))
+
+    # > expect call clerk.heard() on jury.east1 has value == 3
+    await s.expect(
+        planc.answers(
+            planc.do_call(jury_2.clerk, "heard", on=planc.node(jury, "east1")),
+            planc.var("value") == 3,
+        ),
+    )
+
+    # > heal
+    await s.do(planc.heal())
+
+    # > expect call clerk.heard() on jury.east1 has value == 4
+    await s.expect(
+        planc.answers(
+            planc.do_call(jury_2.clerk, "heard", on=planc.node(jury, "east1")),
+            planc.var("value") == 4,
+        ),
+    )

@@ -52,7 +52,8 @@ def advise(analyzer: Analyzer, found: Iterable[Diagnostic]) -> list[Diagnostic]:
     for path, group in groupby(sorted(found, key=lambda e: e.sort_key), lambda e: e.span.path):
         file = analyzer.project.files.get(path)
         source = file.tree.source if file and path in analyzer.files else None
-        advised += _FileAdviser(analyzer, source, list(group)).advise() if source else group
+        own = list(group)
+        advised += _FileAdviser(analyzer, source, own).advise() if source else own
     return advised
 
 
@@ -143,7 +144,7 @@ class _FileAdviser:
         bare = [each if self._works_elsewhere(each, line) else _without_fix(each) for each in own]
         if (own[0].code in _UNEXPLAINED or bare[0] != own[0]) and (help := self._obstacle(ranked)):
             return [replace(bare[0], help=help)], None
-        clear = (e for e in ranked if not e.is_partial and (e.form.is_fault or not e.ignored))
+        clear = (e for e in ranked if not e.is_partial and not (e.ignored and e.form.is_vague))
         closest = next((each.form for each in clear), None)
         if closest and (closest.help or own[0].code in _UNEXPLAINED):
             return [replace(bare[0], help=closest.help or _outline(closest))], None

@@ -29,7 +29,7 @@ _GROUPS = {
         "gaps": "show code and catalogue rows that no scenario tests",
         "diff": "classify changes to plans as weaker or stronger",
         "show": "draw clusters, timelines and state machines",
-        "explain": "explain a plan, a diagnostic or a lint rule",
+        "explain": "explain the language, a keyword, a plan or a diagnostic",
     },
     "other": {
         "eject": "convert a scenario to a standalone pytest module",

@@ -189,6 +189,7 @@ def _measure(statement: list[Token], token: Token) -> str:
     if not any(each.kind == "EXPECT" for each in statement) or token not in statement:
         return ""
     texts, at = [each.text for each in statement], statement.index(token)
+    at += token.kind == "PERCENTILE"
     if token.text in (*_METRIC_STATISTICS, "metric") and "metric" in texts[at : at + 3]:
         return describe_measure("metric")
     for name in sorted(MEASURES, key=len, reverse=True):

@@ -48,7 +48,10 @@ def describe_keyword(word: str, statement: str = "", block: str = "") -> str:
         found = _entries().get(statement, [])
     if not found:
         return ""
-    return _format_entry(next((each for each in found if each.place == block), found[0]))
+    # The steps of a flow reuse the keywords of statements, and come first in the grammar.
+    places = (block, "statement") if block in ("scenario", "faultdeclaration") else (block,)
+    fitting = [each for place in places for each in found if each.place == place]
+    return _format_entry((fitting or found)[0])
 
 
 def describe_expectations() -> str:

@@ -27,6 +27,10 @@ juror = planc.service(
         "replay": planc.http("POST", "/hooks/replay", port="http"),
         "silence": planc.http("POST", "/hooks/silence", port="http"),
         "corrupt_messages": planc.http("POST", "/hooks/corrupt_messages", port="http"),
+        "recess": planc.hook(
+            planc.http("POST", "/hooks/silence", port="http"),
+            undo=planc.http("DELETE", "/hooks/silence", port="http"),
+        ),
     },
 )
 

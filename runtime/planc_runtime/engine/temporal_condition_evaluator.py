@@ -439,7 +439,7 @@ class CallMonitor(InvariantMonitor):
 
     async def sample(self) -> Sample:
         condition, wanted = self.condition, self.wanted
-        # A call that never succeeds needs the same evidence of a rejection as one that always fails.
+        # `never CALL` needs the same evidence of a rejection as `always CALL fails`.
         is_inverted = not wanted and condition.wanted == "ok"
         if is_inverted:
             condition, wanted = replace(condition, wanted="fails"), True

@@ -1,10 +1,11 @@
-"""The command `planc explain`: describes a plan in prose, or explains a diagnostic or lint rule."""
+"""The command `planc explain`: explains the language, a plan, a diagnostic or a lint rule."""
 
 from __future__ import annotations
 
 import os
 import sys
 from collections.abc import Sequence
+from pathlib import Path
 
 from planc.cli.arguments import Parser
 from planc.cli.output.diagnostics import resolve_plans
@@ -18,8 +19,10 @@ from planc.project.project import Project
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "explain",
-        "Describe a plan in prose, or explain a diagnostic or a lint rule.",
+        "Explain the language, one of its words, a plan, a diagnostic or a lint rule.",
         examples=[
+            "planc explain language",
+            "planc explain partition",
             "planc explain plans/store.plan",
             "planc explain PLC0101",
             "planc explain fault-after-load",
@@ -28,13 +31,19 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.add_argument(
         "code",
-        nargs="?",
-        metavar="PLAN|CODE",
-        help="a plan file, a diagnostic code or name, or a lint rule (default: list all codes)",
+        nargs="*",
+        metavar="WORD|PLAN|CODE",
+        help="`language`, a keyword, a plan, a diagnostic or a lint rule (default: list all codes)",
     )
-    query: str | None = parser.read(arguments).code
-    if query is None:
+    query = " ".join(parser.read(arguments).code)
+    if not query.strip():
         _table()
+        return CLEAN
+    from planc.cli.output.word_help import explain_word, foreign_meanings, known_words
+
+    # A folder such as `build` or `client` hides the keyword only if it has plans.
+    if (text := explain_word(query)) and not any(Path(query).rglob(f"*{SUFFIX}")):
+        _print(text)
         return CLEAN
     if query.endswith(SUFFIX) or os.path.exists(query):
         return _plan(query)
@@ -42,10 +51,12 @@ def main(arguments: Sequence[str]) -> int:
     code = find_code(query) or rules.get(query.lower())
     if code is None:
         known = [name for each in all_codes().values() for name in (each.code, each.name)]
-        known += rules
+        known += [*rules, *known_words()]
+        meanings = " or ".join(f"`{each}`" for each in foreign_meanings(query))
         raise UsageError(
-            f"there is no diagnostic `{query}`",
-            suggestion(query.upper(), known)
+            f"there is no diagnostic or keyword `{query}`",
+            (meanings and f"did you mean {meanings}?")
+            or suggestion(query.upper(), known)
             or suggestion(query, known, "`planc explain` lists all"),
         )
     _show(code)

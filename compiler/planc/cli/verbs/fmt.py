@@ -9,6 +9,7 @@ from typing import TextIO
 
 from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.console import colored
+from planc.config import find_root
 from planc.diagnostics import Diagnostic, Diagnostics
 from planc.diagnostics.render import render
 from planc.errors import UsageError
@@ -84,7 +85,7 @@ class _Formatting:
             source = load(path, project.root)
             # The parser reports why a file is unreadable.
             before = path.read_bytes() if path.is_file() else b""
-            text = self._formatted(source, before)
+            text = self._formatted(source, before, project)
             if text is not None and not (self.check or self.diff):
                 rewrite(path, text)
                 self._print_status(f"formatted {source.path}")
@@ -105,13 +106,18 @@ class _Formatting:
             sys.stdout.buffer.write(before if text is None else text.encode())
         return self._status
 
-    def _formatted(self, source: SourceFile, before: bytes) -> str | None:
+    def _formatted(
+        self, source: SourceFile, before: bytes, project: Project | None = None
+    ) -> str | None:
         """Return the formatted text, or None if it is unchanged or cannot be parsed."""
         self.sources[source.path] = source
         try:
             text = format_file(source)
         except NotFormatted as error:
-            self.found += error.diagnostics
+            from planc.pipeline.certain_fixes import with_advice
+
+            root = project.root if project else find_root(".")
+            self.found += with_advice(str(root), source, error.diagnostics)
             return None
         if text.encode() == before:
             return None

@@ -1,0 +1,136 @@
+"""Advice for guessed lines: it compiles, keeps what the line said, and is applied only if certain.
+
+guesses.txt is model-labelled.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc.cli.main import main
+from planc.diagnostics import Diagnostic
+from planc.lint.fixes import apply
+from planc.pipeline import check
+
+GUESSES = [
+    line.split(" => ") for line in Path(__file__).with_name("guesses.txt").read_text().splitlines()
+]
+HEAD = """plan "x"
+service register {
+  command "serve"
+  ports   http 8000
+}
+client kv over http on port http {
+  read(k)     GET "/{k}" returns json
+  write(k, v) PUT "/{k}" json v
+}
+cluster registers {
+  nodes 3 of register
+}
+workload traffic on registers {
+  client kv
+}
+"""
+
+
+def scenario(*lines: str) -> str:
+    body = "".join(f"  {line}\n" for line in ("run traffic for 2s { crash n3 for 1s }", *lines))
+    return f'{HEAD}scenario "s" {{\n{body}}}\n'
+
+
+def diagnose(text: str, folder: Path) -> list[Diagnostic]:
+    (folder / "x.plan").write_text(text)
+    return list(check([folder / "x.plan"], root=folder, cache=False).diagnostics)
+
+
+@pytest.mark.parametrize(("guess", "right"), GUESSES)
+def test_a_guess_gets_the_right_form(guess: str, right: str, tmp_path: Path) -> None:
+    [found] = diagnose(scenario(guess), tmp_path)
+
+    assert apply(scenario(guess), found.fix) == scenario(right)
+    assert diagnose(scenario(right), tmp_path) == []
+
+
+@pytest.mark.parametrize(
+    "guess",
+    [
+        "kill n1, databse",
+        "kill databse",
+        "do not crash n1",
+        "scale registers to 5",
+        "set clock of n1 back by 5s",
+        "run traffic for 10s with 5 clients",
+        "expect writes are not durable",
+        "expect not linearizable",
+        "expect errors < 5",
+        "expect latency of n1 < 5ms",
+        "expect p99 latency of wirte is below 5ms",
+        "expect history on orders1 is linearizable",
+    ],
+)
+def test_no_fix_drops_or_reverses_a_part_of_the_line(guess: str, tmp_path: Path) -> None:
+    assert [each.fix for each in diagnose(scenario(guess), tmp_path)] == [()]
+
+
+def test_a_form_that_cannot_compile_here_comes_with_the_reason(tmp_path: Path) -> None:
+    [found] = diagnose(scenario("kill the leader"), tmp_path)
+
+    assert found.fix == ()
+    assert found.help.startswith("the form is `crash leader(registers)`, but `register` does not")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Scenario: title\n  crash n1\n  wait 1s\n  heal\n",
+        "Scenario: title\n  crash n1\n}\n",
+        "Scenario: title\ncrash n1\nwait 1s\n",
+        'scenario "title":\n  crash n1\n\nscenario "next" {\n  crash n2\n}\n',
+        "test title\n  crash n1\n  wait 1s\n",
+    ],
+)
+def test_a_block_without_braces_is_one_error(text: str, tmp_path: Path) -> None:
+    [found] = diagnose(HEAD + text, tmp_path)
+
+    assert diagnose(apply(HEAD + text, found.fix), tmp_path) == []
+
+
+def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    certain = {
+        "partiton n1 | n2": "partition n1 | n2",
+        "delay n1 by 200ms for 5s  # why": "slow links of n1 by 200ms for 5s  # why",
+        "expect availability is at least 99%": "expect availability >= 99%",
+    }
+    guessed = ["terminate n1", "stress cpu on n1", "expect latency < 1s", "expect downtime < 3"]
+    plan = tmp_path / "x.plan"
+    plan.write_text(scenario(*certain, *guessed))
+    monkeypatch.chdir(tmp_path)
+
+    assert main(["check", "--fix", "x.plan"]) == 1
+    assert plan.read_text() == scenario(*certain.values(), *guessed)
+
+    plan.write_text(scenario(*certain))
+    assert main(["check", "--fix", "x.plan"]) == 0
+
+
+def test_the_formatter_prints_no_untried_suggestion(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "x.plan").write_text(scenario("freeze n1", "expect history on x1 is linearizable"))
+    monkeypatch.chdir(tmp_path)
+
+    assert main(["fmt", "x.plan"]) == 1
+    out = capsys.readouterr().out
+    assert ("write `pause n1`" in out, "history is on" in out) == (True, False)
+
+
+def test_suggestions_past_the_budget_are_withdrawn(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("planc.advice.trial._MAX_CHARACTERS", 10_000)
+
+    found = diagnose(scenario(*["partiton n1 | n2"] * 4), tmp_path)
+
+    assert [bool(each.fix) for each in found] == [True, True, False, False]
