@@ -84,10 +84,13 @@ def test_every_line_of_the_tables_compiles(project: Path) -> None:
 
 @pytest.mark.system
 def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    flows = 'workload flows on stores { client jobs }\nscenario "f" { run flows for 1s at 5/s }\n'
+    (project / "plans/page.plan").write_text(PLAN + flows)
+
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "3 passed" in out) == (0, True), out
+    assert (status, "4 passed" in out) == (0, True), out
 
 
 def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPatch) -> None:
