@@ -50,7 +50,7 @@ scenario "one" {
   run w for 30 s {
     at 5s crsh n1
     at 6s crash n1
-    slow n1 by 5ms
+    slow links of n1 5ms
   }
   expect count(x == 1
   expect history is linearizable

@@ -35,7 +35,8 @@ def with_canonical_deadlines(tokens: Sequence[Token], comments: Sequence[Comment
 
 def _rest_of_statement(tokens: Sequence[Token], start: int) -> tuple[list[int], int]:
     """Return the indexes of the tokens outside brackets, and the index after the statement."""
-    outer, depth = [], 0
+    outer: list[int] = []
+    depth = 0
     for index in range(start, len(tokens)):
         kind = tokens[index].kind
         if not depth and kind in ("_NL", "RBRACE"):
