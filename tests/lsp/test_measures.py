@@ -18,6 +18,7 @@ scenario "a" {
   expect increase of metric "x_total" of n1 <= 3
   expect max of metric "x" of n1 < 3
   expect max latency < 5ms
+  expect p99 latency > 1ms
   expect open files growth of n1 < 3
   expect no log line matches "panic" ignoring case
 }
@@ -33,6 +34,7 @@ scenario "a" {
         ("max of", "of a scraped Prometheus metric"),
         ("max latency", "**measures**"),
         ("latency <", "from an operation's scheduled start"),
+        ("p99", "from an operation's scheduled start"),
         ("files growth", "growth of a node's open files"),
         ("line matches", "`expect` checks"),
     ],
