@@ -1,18 +1,59 @@
-"""Check for backends that the host's operating system does not support."""
+"""What this host's operating system can do: the backends that it runs, and the way to the others.
+
+Code that needs to know the system asks this module. The calls that differ between systems are in
+`system_calls`, and those that only Linux has are in `planc_runtime.linux`.
+"""
 
 from __future__ import annotations
 
 import sys
 
-_LINUX_ONLY = frozenset({"local", "docker", "external"})
-REMEDY = "run it with `--on sim`, or in a Linux virtual machine"
+LINUX, MACOS, WINDOWS = "Linux", "macOS", "Windows"
+_SYSTEMS = {"linux": LINUX, "darwin": MACOS, "win32": WINDOWS}
+
+BACKENDS = ("sim", "local", "docker", "kubernetes", "external")
+"""The built-in backends. A plug-in decides for itself where it runs."""
+_NATIVE = {
+    LINUX: BACKENDS,
+    MACOS: ("sim", "kubernetes", "external"),
+}
+"""The backends that each system runs without a container engine. Other systems have none."""
+
+
+def host_system() -> str:
+    """Return LINUX, MACOS, WINDOWS, or Python's name for another system. WSL is Linux."""
+    return _SYSTEMS.get(sys.platform, sys.platform)
+
+
+def runs_natively(backend: str) -> bool:
+    """Return whether this operating system can run the backend itself."""
+    return backend not in BACKENDS or backend in _NATIVE.get(host_system(), ())
 
 
 def unsupported_reason(backend: str) -> str | None:
-    """Return the reason why a backend cannot work on this operating system, or None."""
-    if backend not in _LINUX_ONLY or sys.platform == "linux":
+    """Return the reason why this operating system cannot run a backend itself, or None."""
+    if runs_natively(backend):
         return None
+    if backend in _NATIVE[MACOS]:
+        return f"the backend `{backend}` needs Linux or macOS, and this host runs {host_system()}"
     return (
         f"the backend `{backend}` needs Linux for its namespaces and for injecting faults "
-        "into processes"
+        f"into processes, and this host runs {host_system()}"
     )
+
+
+def way_to_linux() -> str:
+    """Return where a user of this system runs the backends that it lacks, as `in ...`."""
+    return "in WSL" if host_system() == WINDOWS else "in a Linux virtual machine"
+
+
+def on(backend: str, quote: str = "`") -> str:
+    """Return the option that selects a backend, for advice that must work on this host."""
+    option = f"{quote}--on {backend}{quote}"
+    return option if runs_natively(backend) else f"{option} {way_to_linux()}"
+
+
+def remedy(backend: str) -> str:
+    """Return the advice for a backend that this system cannot run itself."""
+    elsewhere = f"run it {way_to_linux()}"
+    return f"{elsewhere}, or here with `--on sim`" if runs_natively("sim") else elsewhere

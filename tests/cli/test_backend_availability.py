@@ -246,5 +246,5 @@ def test_other_systems_get_one_sentence_about_linux(
     done = planc(*words.split())
     assert done.status == 2
     assert "` needs Linux for its namespaces" in done.err
-    assert "run it with `--on sim`" in done.err
+    assert "here with `--on sim`" in done.err
     assert not (project / "reports").exists()

@@ -21,7 +21,7 @@ from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.pipeline.project_diagnostics import HostCapabilities as Here
 from planc_vocabulary.network_mode_variable import VARIABLES
-from planc_vocabulary.platform_support import REMEDY, unsupported_reason
+from planc_vocabulary.platform_support import remedy, unsupported_reason
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
@@ -33,7 +33,7 @@ _OK_STATUSES = (0, 1)
 def require_backend(backend: str) -> None:
     """Raise UsageError if this operating system does not support the backend."""
     if reason := unsupported_reason(backend):
-        raise UsageError(reason, REMEDY)
+        raise UsageError(reason, remedy(backend))
 
 
 class HostCapabilities:

@@ -8,13 +8,13 @@ from planc_runtime.backends.catalog import BUILT_IN, GROUP, built_in_class
 from planc_runtime.backends.legacy_plugin_adapter import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
-from planc_vocabulary.platform_support import REMEDY, unsupported_reason
+from planc_vocabulary.platform_support import remedy, unsupported_reason
 
 
 def find_backend(name: str) -> Backend:
     """Return the backend with this name. Raises CannotRun if there is none."""
     if reason := unsupported_reason(name):
-        raise CannotRun(reason, help=REMEDY)
+        raise CannotRun(reason, help=remedy(name))
     if name in BUILT_IN:
         backend: Backend = built_in_class(name)()
         return backend
