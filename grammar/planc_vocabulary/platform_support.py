@@ -47,10 +47,18 @@ def way_to_linux() -> str:
     return "in WSL" if host_system() == WINDOWS else "in a Linux virtual machine"
 
 
-def on(backend: str, quote: str = "`") -> str:
+def where(backend: str) -> str:
+    """Return what advice to use a backend must add on this host, with a leading space."""
+    return "" if runs_natively(backend) else f" {way_to_linux()}"
+
+
+def with_backend(backend: str) -> str:
     """Return the option that selects a backend, for advice that must work on this host."""
-    option = f"{quote}--on {backend}{quote}"
-    return option if runs_natively(backend) else f"{option} {way_to_linux()}"
+    return f"`--on {backend}`{where(backend)}"
+
+
+ON_LOCAL, ON_DOCKER = (f"--on {backend}{where(backend)}" for backend in ("local", "docker"))
+"""The same without quotes."""
 
 
 def remedy(backend: str) -> str:

@@ -7,12 +7,13 @@ when it ends. `planc run` and plain pytest both follow this protocol.
 
 from __future__ import annotations
 
-import fcntl
 import os
 import shutil
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
+
+from planc_vocabulary.system_calls import locks
 
 _LOCK = ".busy"
 _PRIVATE_PREFIX = ".run-"
@@ -97,14 +98,14 @@ def _try_lock(folder: Path) -> tuple[bool, int | None]:
 
     On a file system without locks, every directory counts as free.
     """
-    lock = os.open(folder / _LOCK, os.O_RDWR | os.O_CREAT, 0o666)
+    lock = locks.open_lock_file(folder / _LOCK)
     try:
-        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        locks.lock(lock, wait=False)
     except BlockingIOError:
         os.close(lock)
         return False, None
     except OSError:
         os.close(lock)
         return True, None
-    os.pwrite(lock, _HELD, 0)
+    os.write(lock, _HELD)
     return True, lock

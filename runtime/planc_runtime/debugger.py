@@ -16,6 +16,7 @@ from types import FrameType
 from typing import Any, TextIO
 
 from planc_runtime.session_request import TERMINAL_VARIABLE
+from planc_vocabulary.system_calls.processes import is_in_foreground
 
 _HANDOVER_TIMEOUT = 10.0
 """Seconds to wait for the terminal."""
@@ -43,7 +44,7 @@ def _terminal() -> tuple[TextIO, TextIO] | None:
     if "PYTEST_XDIST_WORKER" in os.environ:
         return None
     try:
-        descriptor = os.open("/dev/tty", os.O_RDWR | os.O_CLOEXEC)
+        descriptor = os.open("/dev/tty", os.O_RDWR)
     except OSError:
         return None
     if not _acquire_foreground(descriptor):
@@ -56,13 +57,13 @@ def _terminal() -> tuple[TextIO, TextIO] | None:
 def _acquire_foreground(descriptor: int) -> bool:
     """Request the terminal if necessary, and return whether this process is in its foreground."""
     with suppress(OSError):
-        if os.tcgetpgrp(descriptor) == os.getpgrp():
+        if is_in_foreground(descriptor):
             return True
         if os.environ.get(TERMINAL_VARIABLE) and DebuggerState.request_terminal is not None:
             DebuggerState.request_terminal()
             # No signal announces the move to the foreground, so this polls.
             for _ in range(int(_HANDOVER_TIMEOUT / _POLL_INTERVAL)):
-                if os.tcgetpgrp(descriptor) == os.getpgrp():
+                if is_in_foreground(descriptor):
                     return True
                 threading.Event().wait(_POLL_INTERVAL)
     return False

@@ -1,4 +1,4 @@
-"""The backend availability report behind `planc doctor`.
+"""The backend availability report behind `planc doctor` on Linux.
 
 The report is based on probes. Each network mode is tested with two hosts and every kind of link
 fault, and the host faults are tested on a child process. The keys of the JSON format are stable.
@@ -6,26 +6,22 @@ fault, and the host faults are tested on a child process. The keys of the JSON f
 
 from __future__ import annotations
 
-import argparse
 import json
-import os
 import platform
 import re
 import sys
-from collections.abc import Iterator, Mapping
-from importlib.metadata import entry_points
+from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.backends.catalog import BUILT_IN, GROUP
 from planc_runtime.backends.docker import capabilities, engine_probe
 from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
-from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
+from planc_runtime.portable_doctor import as_text, parser, print_report
 from planc_vocabulary.network_mode_variable import active_variable
 
 _OF_KERNEL = re.compile(r"kernel has no|vDSO|architecture")
@@ -40,13 +36,13 @@ DESCRIPTIONS = {
 
 def main(arguments: list[str] | None = None) -> int:
     """Return 0 if link faults are possible on this host, 1 if not, and 2 for an invalid setting."""
-    options = _parser().parse_args(arguments)
+    options = parser().parse_args(arguments)
     try:
         report = examine()
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)
         return 2
-    _print(json.dumps(report, indent=2) if options.format == "json" else _text(report))
+    print_report(json.dumps(report, indent=2) if options.format == "json" else _text(report))
     return 1 if network_mode.select().name == LOOPBACK else 0
 
 
@@ -119,14 +115,7 @@ def _sorted(missing: Mapping[str, str]) -> dict[str, str]:
 
 def _text(report: dict[str, Any]) -> str:
     """Format one line per backend."""
-    lines = {
-        "sim": "available",
-        "local": _local_status(report),
-        "docker": _docker_status(report["docker"]),
-        **dict(_plugin_statuses()),
-    }
-    width = max(map(len, lines))
-    return "\n".join(f"{name:{width}}  {status}" for name, status in lines.items())
+    return as_text({"local": _local_status(report), "docker": _docker_status(report["docker"])})
 
 
 def _local_status(report: dict[str, Any]) -> str:
@@ -148,30 +137,6 @@ def _docker_status(engine: dict[str, Any]) -> str:
         f"available: Docker {engine['version']} at {engine['socket']}"
         f" (storage {engine['storage']}, cgroups v{engine['cgroups']})"
     )
-
-
-def _plugin_statuses() -> Iterator[tuple[str, str]]:
-    for name in sorted(entry_points(group=GROUP).names - set(BUILT_IN)):
-        try:
-            find_backend(name)
-        except PlancError as error:
-            yield name, f"not available: {error.message}; fix: repair or uninstall its package"
-        else:
-            yield name, "available: provided by a plug-in"
-
-
-def _print(text: str) -> None:
-    try:
-        print(text, flush=True)
-    except BrokenPipeError:
-        # The reader (`| head`) has exited. Discard the buffer, or Python reports an error at exit.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-
-
-def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="planc doctor", description=__doc__)
-    parser.add_argument("--format", choices=("text", "json"), default="text")
-    return parser
 
 
 if __name__ == "__main__":

@@ -14,7 +14,6 @@ the exit status. The others are renumbered as the request specifies.
 
 from __future__ import annotations
 
-import array
 import contextlib
 import fcntl
 import gc
@@ -33,6 +32,7 @@ from planc_runtime.report.html import compile_templates
 from planc_runtime.results.json_record import build_validators
 from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
 from planc_runtime.single_scenario_runner import run_direct
+from planc_vocabulary.system_calls.messages import receive_with_descriptors
 
 PRELOADED = (
     "pytest",
@@ -50,10 +50,6 @@ PRELOADED = (
     "planc_runtime.report",
     "planc_runtime.results.merge",
 )
-_MAX_MESSAGE = 1 << 20
-"""The maximum size of a request, in bytes."""
-_MAX_DESCRIPTORS = 16
-"""The maximum number of descriptors of a request."""
 _FIRST_SPARE = 64
 """The first number for temporary copies of descriptors while they are renumbered."""
 
@@ -93,7 +89,7 @@ class ForkServer:
                     os.read(wakeup_fd, 4096)
                     self._report_exits()
                     continue
-                data, descriptors = _receive(self._requests)
+                data, descriptors = receive_with_descriptors(self._requests)
                 if not data:
                     return None
                 request = ForkRequest.decode(data)
@@ -140,17 +136,6 @@ def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
     os.environ.update(request.environment)
     sys.dont_write_bytecode = True
     return list(request.arguments)
-
-
-def _receive(requests: socket.socket) -> tuple[bytes, list[int]]:
-    numbers = array.array("i")
-    data, extra, _, _ = requests.recvmsg(
-        _MAX_MESSAGE, socket.CMSG_SPACE(_MAX_DESCRIPTORS * numbers.itemsize)
-    )
-    for level, kind, content in extra:
-        if level == socket.SOL_SOCKET and kind == socket.SCM_RIGHTS:
-            numbers.frombytes(content[: len(content) - len(content) % numbers.itemsize])
-    return data, list(numbers)
 
 
 def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:

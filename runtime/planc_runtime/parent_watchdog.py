@@ -14,6 +14,7 @@ import threading
 import pytest
 
 from planc_runtime.session_request import SessionRequest
+from planc_vocabulary.system_calls.processes import KILL
 
 GRACE_PERIOD = 10.0
 """Seconds that the session has for cleanup before it is killed."""
@@ -69,4 +70,4 @@ def _watch(descriptor: int, grace_period: float) -> None:
     _PARENT_GONE.set()
     os.kill(os.getpid(), signal.SIGINT)
     threading.Event().wait(grace_period)
-    os.kill(os.getpid(), signal.SIGKILL)
+    os.kill(os.getpid(), KILL)

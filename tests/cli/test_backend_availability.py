@@ -236,9 +236,7 @@ def test_a_missing_container_engine_is_reported_with_a_fix(
     assert "fix:" in done.out
 
 
-@pytest.mark.parametrize(
-    "words", ["doctor", "check --on local", "run --on local", "mutate --on docker"]
-)
+@pytest.mark.parametrize("words", ["check --on local", "run --on local", "mutate --on docker"])
 def test_other_systems_get_one_sentence_about_linux(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, words: str
 ) -> None:

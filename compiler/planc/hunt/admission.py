@@ -8,7 +8,6 @@ the others to end, and keeps new ones from starting.
 from __future__ import annotations
 
 import math
-import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
@@ -18,6 +17,7 @@ from dataclasses import dataclass, replace
 from planc.hunt.host_load import Reading
 from planc.hunt.trial_result import NOT_STARTED, TrialResult
 from planc.runner.violation_classification import SAFETY
+from planc_vocabulary.system_calls.resources import usable_cpus
 
 PERIOD = 0.25
 """Seconds between two readings."""
@@ -170,10 +170,10 @@ class Admission:
 
 def default_workers(backend: str) -> int:
     """Return the largest number of concurrent runs of a hunt."""
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
+    cores = len(usable_cpus())
     if backend == "sim":
-        return cores or 1
-    return _RUNS_PER_CORE * (cores or 1) if backend in _SEPARATE_CLUSTERS else 1
+        return cores
+    return _RUNS_PER_CORE * cores if backend in _SEPARATE_CLUSTERS else 1
 
 
 def _busy_share(earlier: Reading, later: Reading) -> float:

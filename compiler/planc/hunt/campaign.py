@@ -34,6 +34,7 @@ from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.project.project import Project
 from planc.runner.pytest_supervisor import on_stop_signal
+from planc_vocabulary.platform_support import with_backend
 
 DEFAULT_SECONDS = 600.0
 """The duration of a hunt that has neither a time limit nor a schedule limit."""
@@ -191,7 +192,7 @@ def _select(bases: list[BaseScenario], request: HuntRequest) -> list[BaseScenari
     if not bases:
         raise UsageError(
             f"these plans have no base scenario for a hunt on {request.backend}",
-            "a hunt needs a scenario with a `run`; for real servers, add `--on local`",
+            f"a hunt needs a scenario with a `run`; for real servers, add {with_backend('local')}",
         )
     bug = request.planted_bug
     if bug is None:

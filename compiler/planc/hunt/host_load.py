@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-import os
 import time
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
+
+from planc_vocabulary.system_calls.resources import TICKS_PER_SECOND, usable_cpus
 
 _IDLE = 4
 """The position of the idle time in a row of /proc/stat. Waiting for a disk does not count."""
@@ -42,11 +43,11 @@ class HostLoad:
 
     def _idle(self) -> float:
         """Return the idle seconds of an average CPU."""
-        with suppress(OSError, ValueError, AttributeError, ZeroDivisionError):
-            allowed = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+        with suppress(OSError, ValueError, ZeroDivisionError):
+            allowed = {f"cpu{number}" for number in usable_cpus()}
             rows = [line.split() for line in (self._proc / "stat").read_text().splitlines()]
             ticks = [int(row[_IDLE]) for row in rows if row and row[0] in allowed]
-            return sum(ticks) / len(ticks) / os.sysconf("SC_CLK_TCK")
+            return sum(ticks) / len(ticks) / TICKS_PER_SECOND
         return 0.0
 
     def _used_quota(self) -> float:

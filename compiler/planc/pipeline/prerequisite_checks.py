@@ -26,8 +26,10 @@ from planc.source import Span
 from planc_vocabulary import bundled_libraries, program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.platform_support import with_backend
 from planc_vocabulary.protocols import get_protocol
 from planc_vocabulary.rolled_back import FLUSH
+from planc_vocabulary.system_calls.processes import has_user, user_id
 
 _RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
@@ -144,18 +146,19 @@ class Prerequisites:
         stacks = [part for part in parts if isinstance(part, m.Service) and part.compose]
         if stacks and self.backend != "docker":
             message = f"`{self.backend}` cannot run a Compose stack"
-            yield stacks[0].span, message, "run it `--on docker`"
+            yield stacks[0].span, message, f"run it {with_backend('docker')}"
         for part in parts if self.backend in ("sim", "local") else ():
             if isinstance(part, m.Service) and not part.has_program and part.ports:
                 yield from target_checks.without_program([part], self.backend)
             elif isinstance(part, m.Service) and not part.compose and _has_only_image(part):
                 message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
-                fix = "run it `--on docker`, or give the service a `command` or `python` too"
+                fix = f"run it {with_backend('docker')}, or give the service "
+                fix += "a `command` or `python` too"
                 yield (part.image or part).span, message, fix
         for part in parts if self.backend != "docker" else ():
             if isinstance(part, m.Version) and (part.image or part.build or part.args):
                 message = f"`{self.backend}` cannot upgrade to an image"
-                yield part.span, message, "run it `--on docker`"
+                yield part.span, message, f"run it {with_backend('docker')}"
 
     def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:
@@ -168,14 +171,14 @@ class Prerequisites:
                     yield setup.span, message, "move the setup into its Python code"
                 case m.Client(over="sql"):
                     message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
-                    yield part.span, message, "run it `--on local`"
+                    yield part.span, message, f"run it {with_backend('local')}"
                 case m.Measure() | m.Apply() if _measures_memory(part):
                     message = "`sim` cannot measure the memory of a node: all share one process"
-                    yield part.span, message, "run it `--on local`"
+                    yield part.span, message, f"run it {with_backend('local')}"
                 case m.ExecCall(command=m.Constant(value=text), on=on) if on and text == FLUSH:
                     continue
                 case m.ExecCall():
-                    yield part.span, "`sim` cannot run a program", "run it `--on local`"
+                    yield part.span, "`sim` cannot run a program", f"run it {with_backend('local')}"
 
     def _unsupported_on_real_backend(
         self, scenario: m.Scenario, parts: list[m.Part]
@@ -240,13 +243,13 @@ class Prerequisites:
         if service.cwd and is_static and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
-        switches_user = is_installed and service.command is not None and os.geteuid() == 0
+        switches_user = is_installed and service.command is not None and user_id() == 0
         if (
             service.user
             and switches_user
             and user
             and _RUNTIME_PLACEHOLDER not in user
-            and not _is_user(user)
+            and not has_user(user)
         ):
             fix = "install the package that creates this user"
             yield service.user.span, f"there is no user `{user}` on this host", fix
@@ -386,16 +389,6 @@ def _install_hint(source: m.Source) -> str:
     if source.form == "wheel":
         return f"`pip install {shlex.quote(source.name)}`"
     return f"`{program_lookup.install_package(source.name)}`"
-
-
-def _is_user(name: str) -> bool:
-    import pwd
-
-    try:
-        pwd.getpwnam(name)
-    except KeyError:
-        return False
-    return True
 
 
 def _measures_memory(part: m.Measure | m.Apply) -> bool:

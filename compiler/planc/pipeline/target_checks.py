@@ -9,6 +9,7 @@ from planc.source import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HOOKED_FAULTS, VERSION_CHANGES, hook_for
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.platform_support import with_backend
 
 Problem = tuple[Span, str, str]
 """A location, a message and a fix."""
@@ -44,7 +45,7 @@ def unsupported_on_external(
                 fix = "define the change as a hook, and `inject` it"
                 yield part.span, f"`external` cannot `{FAULTS[name].form}`", fix
             case m.Mock():
-                yield part.span, "`external` cannot run a mock", "run it `--on local`"
+                yield part.span, "`external` cannot run a mock", f"run it {with_backend('local')}"
             case m.ExpectNoLogLine() | m.ExpectReached() | m.Apply(function="log"):
                 yield part.span, "`external` cannot read the logs of a server", "use its metrics"
             case m.Measure(name=name) if MEASURES[name].gauge:

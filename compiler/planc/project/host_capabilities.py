@@ -22,12 +22,15 @@ from planc.errors import UsageError
 from planc.pipeline.project_diagnostics import HostCapabilities as Here
 from planc_vocabulary.network_mode_variable import VARIABLES
 from planc_vocabulary.platform_support import remedy, unsupported_reason
+from planc_vocabulary.system_calls.processes import user_id
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST")
 """The environment variables that affect the result."""
 _OK_STATUSES = (0, 1)
+PROBED = ("local", "docker")
+"""The backends whose capabilities depend on the host."""
 
 
 def require_backend(backend: str) -> None:
@@ -43,6 +46,8 @@ class HostCapabilities:
         self._cache_file = root / CACHE_FILE
 
     def here(self, backend: str, needed: Collection[str]) -> Here | None:
+        if backend not in PROBED:
+            return None
         require_backend(backend)
         probe_result = self._read_cache()
         if probe_result is None or not _provides(probe_result, backend, needed):
@@ -102,7 +107,7 @@ def _cache_key() -> list[str]:
         _read("/proc/sys/kernel/random/boot_id"),
         _link("/proc/self/ns/user"),
         _link("/proc/self/ns/net"),
-        str(os.getuid()),
+        str(user_id()),
         sys.executable,
         *(os.environ.get(name, "") for name in _SETTINGS),
     ]

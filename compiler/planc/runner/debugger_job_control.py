@@ -7,9 +7,10 @@ the foreground, as a shell does with its jobs.
 from __future__ import annotations
 
 import os
-import signal
 import sys
 from contextlib import suppress
+
+from planc_vocabulary.system_calls.processes import bring_to_foreground, is_in_foreground
 
 
 class Terminal:
@@ -24,7 +25,7 @@ class Terminal:
             return None
         descriptor = sys.stdin.fileno()
         with suppress(OSError):
-            if os.tcgetpgrp(descriptor) == os.getpgrp():
+            if is_in_foreground(descriptor):
                 return cls(descriptor)
         return None
 
@@ -37,12 +38,9 @@ class Terminal:
         """Return this process group to the foreground."""
         if self.handed_over:
             self.handed_over = False
-            self._set_foreground(os.getpgrp())
+            self._set_foreground(None)
 
-    def _set_foreground(self, group: int) -> None:
-        # A background process receives SIGTTOU for this call, which would stop it.
-        previous_handler = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+    def _set_foreground(self, group: int | None) -> None:
         # The process group or the terminal may no longer exist.
         with suppress(OSError):
-            os.tcsetpgrp(self._descriptor, group)
-        signal.signal(signal.SIGTTOU, previous_handler)
+            bring_to_foreground(self._descriptor, group)

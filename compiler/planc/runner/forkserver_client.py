@@ -13,6 +13,8 @@ from pathlib import Path
 from typing import IO
 
 from planc_runtime.session_request import ForkRequest
+from planc_vocabulary.system_calls.messages import send_with_descriptors
+from planc_vocabulary.system_calls.processes import KILL
 
 
 class ForkedProcess:
@@ -27,7 +29,7 @@ class ForkedProcess:
 
     def _await_status(self) -> None:
         # If the fork server has died, the exit status is lost and counts as a kill.
-        self.returncode = int(self._status_pipe.readline() or -signal.SIGKILL)
+        self.returncode = int(self._status_pipe.readline() or -KILL)
         self._status_pipe.close()
         self._exited.set()
 
@@ -48,7 +50,7 @@ class ForkedProcess:
         self.send_signal(signal.SIGTERM)
 
     def kill(self) -> None:
-        self.send_signal(signal.SIGKILL)
+        self.send_signal(KILL)
 
 
 class ForkServer:
@@ -56,7 +58,7 @@ class ForkServer:
 
     def __init__(self, root: Path, environment: Mapping[str, str]) -> None:
         self._lock = threading.Lock()
-        self._requests, server_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self._requests, server_end = socket.socketpair()
         with server_end:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "planc_runtime.forkserver", str(server_end.fileno())],
@@ -89,11 +91,11 @@ class ForkServer:
         status_pipe = open(read_fd, "rb", buffering=0)  # noqa: SIM115
         try:
             with self._lock:
-                socket.send_fds(
-                    self._requests, [message], [output.fileno(), write_fd, *descriptors]
+                send_with_descriptors(
+                    self._requests, message, [output.fileno(), write_fd, *descriptors]
                 )
         except OSError:
-            # The server has died, or the environment does not fit into one packet.
+            # The server has died.
             status_pipe.close()
             return None
         finally:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import selectors
 import signal
 import subprocess
 import sys
@@ -22,6 +21,12 @@ from planc.runner.session_launchers import SessionProcess as Process
 from planc.runner.session_launchers import launcher_for
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.session_request import TERMINAL_VARIABLE
+from planc_vocabulary.system_calls.processes import (
+    FORKS_ANY_WORK,
+    KILL,
+    STOP_SIGNALS,
+    wait_for_pipe,
+)
 
 TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""
@@ -102,7 +107,7 @@ class PytestSession:
         self.stops += 1
         process = self._process
         if process is not None and process.poll() is None:
-            process.send_signal(signal.SIGKILL if self.stops >= KILL_AFTER_STOPS else signal.SIGINT)
+            process.send_signal(KILL if self.stops >= KILL_AFTER_STOPS else signal.SIGINT)
 
     def _start(self, stack: contextlib.ExitStack, progress: int, watchdog: int) -> Process:
         request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
@@ -112,7 +117,7 @@ class PytestSession:
         arguments = request.arguments(stack.enter_context(request_file(request)))
         environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
         descriptors = [each for each in (progress, watchdog, request.lock_fd) if each is not None]
-        if self._fork_server is not None:
+        if self._fork_server is not None and (FORKS_ANY_WORK or request.backend == "sim"):
             forked = self._fork_server.start(arguments, environment, log, descriptors)
             if forked is not None:
                 return forked
@@ -132,8 +137,9 @@ class PytestSession:
 @contextlib.contextmanager
 def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
     """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting."""
-    signals = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-    previous_handlers = {number: signal.signal(number, lambda *_: stop()) for number in signals}
+    previous_handlers = {
+        number: signal.signal(number, lambda *_: stop()) for number in STOP_SIGNALS
+    }
     try:
         yield
     finally:
@@ -164,25 +170,22 @@ def _read_progress(
     The end of the pipe is not enough, because an orphaned child may keep the pipe open.
     """
     partial_line = b""
-    with selectors.DefaultSelector() as selector:
-        selector.register(read_end, selectors.EVENT_READ)
-        while True:
-            exited = process.poll() is not None
-            if selector.select(0 if exited else TICK):
-                data = os.read(read_end, 65536)
-                *lines, partial_line = (partial_line + data).split(b"\n")
-                for line in lines:
-                    outcome = progress.apply(line.decode("utf-8", "replace"), time.monotonic())
-                    if outcome is not None:
-                        observer.ended(outcome)
-                if not data:
-                    selector.unregister(read_end)
-                    process.wait()
-                    return
-            elif exited:
+    while True:
+        exited = process.poll() is not None
+        if wait_for_pipe(read_end, 0 if exited else TICK):
+            data = os.read(read_end, 65536)
+            *lines, partial_line = (partial_line + data).split(b"\n")
+            for line in lines:
+                outcome = progress.apply(line.decode("utf-8", "replace"), time.monotonic())
+                if outcome is not None:
+                    observer.ended(outcome)
+            if not data:
+                process.wait()
                 return
-            observer.tick(progress)
-            yield
+        elif exited:
+            return
+        observer.tick(progress)
+        yield
 
 
 def _ensure_exit(process: Process) -> None:

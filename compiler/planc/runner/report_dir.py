@@ -4,7 +4,6 @@ and scratch files.
 
 from __future__ import annotations
 
-import fcntl
 import os
 import shutil
 import tempfile
@@ -18,6 +17,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.session_request import SessionRequest
 from planc_vocabulary.output_folders import SCRATCH_MARKER
 from planc_vocabulary.report_dir_lock import ReportDir
+from planc_vocabulary.system_calls import locks
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"
@@ -76,22 +76,23 @@ def scratch_dir(reports: Path, prefix: str) -> Iterator[Path]:
     with _writing(reports):
         reports.mkdir(parents=True, exist_ok=True)
         for marker in reports.glob(f"{prefix}*/{SCRATCH_MARKER}"):
-            with suppress(OSError), marker.open() as stale:
-                fcntl.flock(stale, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            with suppress(OSError):
+                with marker.open("rb") as stale:
+                    locks.lock(stale.fileno(), wait=False)
                 shutil.rmtree(marker.parent)
         scratch = tempfile.TemporaryDirectory(
             prefix=prefix, dir=reports, ignore_cleanup_errors=True
         )
-    # The marker gets its final name only when it is locked, so that no other run removes it.
-    with scratch as folder, (marker := Path(folder, "new")).open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        marker.rename(marker.with_name(SCRATCH_MARKER))
+    with scratch as folder, locks.locked_new_file(Path(folder, SCRATCH_MARKER)):
         yield Path(folder)
 
 
 def display_path(path: Path) -> str:
     """Return the relative or the absolute form of a path, whichever is shorter."""
-    relative = os.path.relpath(path)
+    try:
+        relative = os.path.relpath(path)
+    except ValueError:  # It is on another drive of Windows.
+        return str(path)
     return relative if len(relative) < len(str(path)) else str(path)
 
 

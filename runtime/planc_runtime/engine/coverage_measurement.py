@@ -31,6 +31,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import project_root
 from planc_runtime.results.scenario_coverage import FOLDER, Omission, OmissionKind, ScenarioCoverage
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.platform_support import where
 from planc_vocabulary.source_languages import Language
 
 _DISABLED_WARNINGS = [
@@ -63,7 +64,8 @@ class CoverageMeasurement:
         self._record = convert(self._folder, tree, relative)
         self._record.shares_process = in_process
         if summary.nodes and not in_process and not (self._folder / FOLDER / NODES).is_dir():
-            text = f"the backend `{summary.backend}` measures no coverage; use `local` or `docker`"
+            others = f"`local` or `docker`{where('local')}"
+            text = f"the backend `{summary.backend}` measures no coverage; use {others}"
             self._record.omissions.append(Omission(kind=OmissionKind.NOT_MEASURED, text=text))
 
     def store(self) -> None:

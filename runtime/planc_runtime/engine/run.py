@@ -43,6 +43,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.simulator_versions import CURRENT
+from planc_vocabulary.system_calls.resources import allow_many_descriptors
 
 if TYPE_CHECKING:
     from planc_runtime.engine.coverage_measurement import CoverageMeasurement
@@ -67,6 +68,7 @@ def run_scenario(
     try:
         check_backend_allowed(declaration, options.backend)
         backend = find_backend(options.backend)
+        allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)

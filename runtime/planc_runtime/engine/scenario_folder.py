@@ -14,6 +14,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
 from planc_runtime.results.file_names import file_name
+from planc_vocabulary.system_calls.descriptors import IGNORES_LETTER_CASE
 
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"
@@ -25,7 +26,8 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
     parts += [f"plant-{bug}" for bug in options.plants]
     parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
-    return options.reports / plan_key / "scenarios" / file_name("+".join(parts))
+    name = file_name("+".join(parts), ignores_case=IGNORES_LETTER_CASE)
+    return options.reports / plan_key / "scenarios" / name
 
 
 @contextmanager

@@ -8,11 +8,12 @@ readers-writer lock on two files, so it works across the workers of one run and 
 
 from __future__ import annotations
 
-import fcntl
 import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+
+from planc_vocabulary.system_calls import locks
 
 EXCLUSIVE = "exclusive"
 LOCK_FOLDER = Path(".planc", "turns")
@@ -29,18 +30,17 @@ def host_lock(root: Path, *, exclusive: bool) -> Iterator[None]:
         with suppress(OSError):
             folder.mkdir(parents=True, exist_ok=True)
             # A waiting writer holds the entry lock, so that new readers cannot starve it.
-            with _locked(folder / _ENTRY_LOCK_FILE, fcntl.LOCK_EX):
-                mode = fcntl.LOCK_EX if exclusive else fcntl.LOCK_SH
-                stack.enter_context(_locked(folder / _MAIN_LOCK_FILE, mode))
+            with _locked(folder / _ENTRY_LOCK_FILE, shared=False):
+                stack.enter_context(_locked(folder / _MAIN_LOCK_FILE, shared=not exclusive))
         yield
 
 
 @contextmanager
-def _locked(path: Path, mode: int) -> Iterator[None]:
+def _locked(path: Path, *, shared: bool) -> Iterator[None]:
     with ExitStack() as stack:
-        descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o666)
+        descriptor = locks.open_lock_file(path)
         stack.callback(os.close, descriptor)
-        fcntl.flock(descriptor, mode)
+        locks.lock(descriptor, shared=shared)
         # Closing the descriptor does not release the lock while a forked child still has it.
-        stack.callback(fcntl.flock, descriptor, fcntl.LOCK_UN)
+        stack.callback(locks.unlock, descriptor)
         yield

@@ -20,6 +20,7 @@ from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_rep
 from planc_runtime.results import progress_messages
 from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
 from planc_vocabulary.report_dir_lock import ReportDir
+from planc_vocabulary.system_calls.descriptors import descriptor_of_parent
 
 if TYPE_CHECKING:
     from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -299,9 +300,14 @@ class Session:
 
     def _emit_from_worker(self, message: progress_messages.ProgressLine) -> None:
         """Write to the controller's file, because pytest-xdist forwards only the ends of tests."""
-        target = str(self._request.progress).replace("/dev/fd/", f"/proc/{os.getppid()}/fd/", 1)
-        if target != "-":
-            with suppress(OSError), open(target, "a", encoding="utf-8", opener=_no_wait) as file:
+        folder, _, number = str(target := self._request.progress).rpartition("/")
+        if folder == "/dev/fd":
+            target = descriptor_of_parent(number)
+        if target not in (None, "-"):
+            with (
+                suppress(OSError),
+                open(str(target), "a", encoding="utf-8", opener=_no_wait) as file,
+            ):
                 file.write(progress_messages.encode(message) + "\n")
 
     def _write_line(self, line: str) -> None:
@@ -325,7 +331,7 @@ class Session:
 
 def _no_wait(path: str, flags: int) -> int:
     """Open a file. A pipe without a reader is an error instead of blocking."""
-    return os.open(path, flags | os.O_NONBLOCK)
+    return os.open(path, flags | getattr(os, "O_NONBLOCK", 0))
 
 
 def _tag_matcher(item: pytest.Item) -> Any:

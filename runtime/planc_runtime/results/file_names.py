@@ -12,9 +12,13 @@ _PORTABLE_NAME = re.compile(
 """A test name that is safe on all file systems, with an optional case and variant suffixes."""
 
 
-def file_name(name: str) -> str:
-    """Return a portable file name. A long or unusual name gets a digest as its suffix."""
-    if len(name) <= _MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
+def file_name(name: str, *, ignores_case: bool = False) -> str:
+    """Return a portable file name. A long or unusual name gets a digest as its suffix.
+
+    So does one with capitals if the file system ignores case, since rows may differ only in those.
+    """
+    is_distinct = not ignores_case or name == name.lower()
+    if is_distinct and len(name) <= _MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
         function, case, variant = simple.groups()
         return f"{function}-{case}{variant}" if case else f"{function}{variant}"
     sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"

@@ -7,7 +7,7 @@ from pathlib import Path
 
 sys.path[0] = str(Path(__file__).resolve().parents[2])
 
-from support import emulation
+from support import emulation  # noqa: E402
 
 if len(sys.argv) < 3 or sys.argv[1] not in (emulation.MACOS, emulation.WINDOWS):
     sys.exit(__doc__)

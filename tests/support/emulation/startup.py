@@ -92,6 +92,7 @@ def _hide_linux(applies):
 
 def _become_macos():
     import fcntl
+    import resource
     import selectors
 
     sysconfig.get_config_vars()
@@ -141,6 +142,12 @@ def _become_macos():
             if not stat.S_ISFIFO(_fstat(number).st_mode):
                 raise _error(errno.EACCES, arguments[0])
 
+    def usage_in_bytes(who):
+        fields = list(usage(who))
+        fields[2] *= 1024
+        return resource.struct_rusage(fields)
+
+    usage, resource.getrusage = resource.getrusage, usage_in_bytes
     sys.addaudithook(audit)
     _hide_linux(lambda: True)
     if SETTINGS["error_numbers"]:
@@ -206,8 +213,9 @@ def _disguise(module, missing, replaced=None):
     module.__class__ = type("module", (types.ModuleType,), names)
 
 
-def _msvcrt():
+def _windows_modules():
     import fcntl
+    import select
 
     def locking(number, mode, _length):
         try:
@@ -215,7 +223,14 @@ def _msvcrt():
         except BlockingIOError:
             raise _error(errno.EACCES) from None
 
-    return types.SimpleNamespace(locking=locking, LK_UNLCK=0, LK_LOCK=1, LK_NBLCK=2)
+    def peek(number):
+        return len(select.select([number], [], [], 0)[0]), 0
+
+    modes = {"LK_UNLCK": 0, "LK_LOCK": 1, "LK_NBLCK": 2}
+    return {
+        "msvcrt": types.SimpleNamespace(locking=locking, get_osfhandle=int, **modes),
+        "_winapi": types.SimpleNamespace(PeekNamedPipe=peek),
+    }
 
 
 def _become_windows():
@@ -227,12 +242,12 @@ def _become_windows():
         if missing:
             _disguise(importlib.import_module(name), set(missing))
     _disguise(sys, (), {"platform": "win32"})
-    load, msvcrt = builtins.__import__, _msvcrt()
+    load, added = builtins.__import__, _windows_modules()
 
     def import_on_windows(name, globals=None, locals=None, fromlist=(), level=0):
-        if not level and (name in absent or name == "msvcrt") and _is_own(sys._getframe(1)):
-            if name == "msvcrt":
-                return msvcrt
+        if not level and (name in absent or name in added) and _is_own(sys._getframe(1)):
+            if name in added:
+                return added[name]
             raise ModuleNotFoundError(f"No module named {name!r}", name=name)
         module = load(name, globals, locals, fromlist, level)
         hidden = {*(SETTINGS["missing"].get(name) or ())} & {*(fromlist or ())}

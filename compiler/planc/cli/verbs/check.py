@@ -36,7 +36,7 @@ def _is_plan_file(argument: str) -> bool:
 
 def _with_options(arguments: Sequence[str]) -> int:
     from planc.cli.arguments import Parser
-    from planc.project.host_capabilities import require_backend
+    from planc.project.host_capabilities import PROBED, require_backend
     from planc.project.project import Project
 
     parser = Parser(
@@ -49,7 +49,7 @@ def _with_options(arguments: Sequence[str]) -> int:
     parser.backend("also report what this backend cannot do on this host")
     parser.output_format()
     options = parser.read(arguments)
-    if options.on:
+    if options.on in PROBED:
         require_backend(options.on)
     on = [options.on] if options.on else []
     return _report_result(Project.of(options.paths).check(options.paths, on), options.output_format)

@@ -12,9 +12,10 @@ from collections.abc import Sequence
 
 from planc.cli.arguments import Parser
 from planc.exit_status import FINDINGS
-from planc.project.host_capabilities import require_backend
+from planc_vocabulary.platform_support import runs_natively
 
 MODULE = "planc_runtime.doctor"
+PORTABLE_MODULE = "planc_runtime.portable_doctor"
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -28,6 +29,6 @@ def main(arguments: Sequence[str]) -> int:
         "--format", choices=("text", "json"), default="text", help="output format (default: text)"
     )
     options = parser.read(arguments)
-    require_backend("local")
-    command = [sys.executable, "-m", MODULE, "--format", options.format]
+    module = MODULE if runs_natively("local") else PORTABLE_MODULE
+    command = [sys.executable, "-m", module, "--format", options.format]
     return subprocess.run(command, check=False).returncode

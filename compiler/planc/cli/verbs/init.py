@@ -16,6 +16,7 @@ from planc.cli.arguments import Parser
 from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN
+from planc_vocabulary.platform_support import where
 
 if TYPE_CHECKING:
     from planc.scaffold.project_files import StackProject
@@ -80,8 +81,8 @@ def main(arguments: Sequence[str]) -> int:
         folder,
         {
             "planc check": "reports errors",
-            "planc run": "runs the plan on the simulator",
-            "planc run --on local": "runs it on real processes",
+            "planc run": f"runs the plan on the simulator{where('sim')}",
+            "planc run --on local": f"runs it on real processes{where('local')}",
             "planc mutate": "shows that the scenarios catch the planted bug",
             "planc mutate --controls": "shows that each expectation can fail",
         },
@@ -123,7 +124,7 @@ def _init_system(folder: Path, system: str) -> int:
     for remedy in missing_prerequisites(root, config, path):
         print(f"before the first run: {remedy}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"
-    _next_steps(folder, {run: "runs the plan on real servers"})
+    _next_steps(folder, {run: f"runs the plan on real servers{where(BACKEND)}"})
     return CLEAN
 
 

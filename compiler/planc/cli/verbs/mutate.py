@@ -32,6 +32,7 @@ from planc.runner.request import RunRequest
 from planc.runner.stack_backend import default_backends
 from planc.runner.violation_classification import read_violations
 from planc_vocabulary import limits
+from planc_vocabulary.platform_support import where
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -81,7 +82,8 @@ def _planted_bugs(
     remove_run_junit(folder, keep=folder / batch_runner.FOLDER)
     bug_matrix.show(rich_console(), matrix)
     if list(backends) == ["sim"] and any(row.skipped for row in matrix.rows):
-        print("`--on sim,local` runs the scenarios that the simulator skips on real processes")
+        both = f"`--on sim,local`{where('local')}"
+        print(f"{both} runs the scenarios that the simulator skips on real processes")
     _show_paths(bug_report.write(matrix, folder))
     return FINDINGS if matrix.findings else CLEAN
 

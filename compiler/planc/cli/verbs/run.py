@@ -57,6 +57,7 @@ from planc.runner.stack_backend import (
 )
 from planc.runner.stale_junit_cleanup import remove_stale_junit
 from planc_runtime.results.quality_gate_results import GateResults
+from planc_vocabulary.platform_support import with_backend
 from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:
@@ -215,7 +216,7 @@ class _Run:
         if not skipped:
             return status
         is_excluded = self.options.backend_chosen and self.options.on in WITHOUT_CONTAINERS
-        fix = "use `--on docker`" if is_excluded else "the reasons are above"
+        fix = f"use {with_backend('docker')}" if is_excluded else "the reasons are above"
         sys.stdout.flush()
         print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)
         is_accepted = is_excluded or config.unavailable_rate is not None

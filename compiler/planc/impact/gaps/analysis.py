@@ -16,11 +16,12 @@ from planc.impact.scenario_dependencies import Dependencies, find_dependencies
 from planc.impact.work_tree import WorkTree
 from planc.pipeline import Result
 from planc.project.project import CompiledPlan, Project, compiled_plans, key_of
+from planc_vocabulary.platform_support import ON_LOCAL
 
 MEASURE_COMMAND = "planc run --coverage"
 _LANGUAGES = {
     ".py": ("Python", MEASURE_COMMAND),
-    ".go": ("Go", f"go build -cover, then {MEASURE_COMMAND} --on local"),
+    ".go": ("Go", f"go build -cover, then {MEASURE_COMMAND} {ON_LOCAL}"),
 }
 _PLAN_ERRORS = "some plans have errors, so their coverage is omitted; run `planc check`"
 _MAX_LISTED = 3

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 from collections.abc import Callable
 from contextlib import suppress
 from importlib.metadata import version
@@ -25,6 +24,7 @@ from planc_runtime.kubernetes.exec_stream import ExecStream
 from planc_runtime.kubernetes.resources import PODS
 from planc_runtime.kubernetes.runner import protocol
 from planc_runtime.results import manifest
+from planc_vocabulary.system_calls.processes import KILL
 
 _READY_SECONDS = 120
 _CLOSE_SECONDS = 60
@@ -190,7 +190,7 @@ class Connection:
                 await self._send(
                     protocol.encode("signal", number=(number := session.signals.pop(0)))
                 )
-                if number == signal.SIGKILL:
+                if number == KILL:
                     await asyncio.sleep(_KILL_SECONDS)
                     self._inbox.put_nowait(None)
             await requested.wait()

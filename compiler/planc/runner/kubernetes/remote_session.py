@@ -24,6 +24,7 @@ from planc_runtime.kubernetes.runner import protocol
 from planc_runtime.report import analyze, render
 from planc_runtime.results import manifest, progress_messages
 from planc_runtime.session_request import SessionRequest
+from planc_vocabulary.system_calls.processes import KILL
 
 _INHERITED = ("PYTHONHASHSEED", "PYTHONUNBUFFERED", "PYTEST_DISABLE_PLUGIN_AUTOLOAD")
 _LOCAL_FIELDS = ("reports", "progress", "watchdog_fd", "lock_fd", "render_reports", "direct")
@@ -140,4 +141,4 @@ class RemoteSession:
         self.send_signal(signal.SIGINT)
 
     def kill(self) -> None:
-        self.send_signal(signal.SIGKILL)
+        self.send_signal(KILL)

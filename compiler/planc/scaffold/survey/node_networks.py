@@ -10,10 +10,11 @@ import contextlib
 import ipaddress
 import os
 import struct
-import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+
+from planc_vocabulary.system_calls.resources import TICKS_PER_SECOND, seconds_since_boot
 
 _ESTABLISHED, _LISTENING = "01", "0A"
 _ATTEMPTING = "02"
@@ -95,8 +96,8 @@ class NodeNetworks:
         for node in self._nodes:
             with contextlib.suppress(OSError):
                 ticks = Path(f"/proc/{node.pid}/stat").read_text().rpartition(")")[2].split()[19]
-                started = int(ticks) / os.sysconf("SC_CLK_TCK")
-                found[node.service] = time.clock_gettime(time.CLOCK_BOOTTIME) - started
+                started = int(ticks) / TICKS_PER_SECOND
+                found[node.service] = seconds_since_boot() - started
         return found
 
     def _sockets(self, node: RunningNode) -> Iterator[_Socket]:

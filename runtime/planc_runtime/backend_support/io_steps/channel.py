@@ -9,26 +9,15 @@ from __future__ import annotations
 import binascii
 import contextlib
 import json
-import os
 import socket
 from collections import deque
-from collections.abc import Iterator
 from typing import Any
 
 from planc_runtime.backend_support.io_steps.attempt import Attempt
 from planc_vocabulary.io_steps import Verb
+from planc_vocabulary.system_calls.descriptors import short_socket_path
 
 _MAX_PACKET = 1 << 18
-
-
-@contextlib.contextmanager
-def short_path(path: str) -> Iterator[str]:
-    """Provide a name for a socket file, because addresses are limited to 107 bytes."""
-    folder = os.open(os.path.dirname(path), os.O_PATH)
-    try:
-        yield f"/proc/self/fd/{folder}/{os.path.basename(path)}"
-    finally:
-        os.close(folder)
 
 
 class Channel:
@@ -40,7 +29,7 @@ class Channel:
     @classmethod
     def connect(cls, path: str) -> Channel:
         connection = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with short_path(path) as address:
+        with short_socket_path(path) as address:
             connection.connect(address)
         return cls(connection)
 

@@ -23,10 +23,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backend_support.io_steps.channel import Channel, decode_attempt, short_path
+from planc_runtime.backend_support.io_steps.channel import Channel, decode_attempt
 from planc_runtime.backend_support.io_steps.holds import Hold
 from planc_runtime.backend_support.io_steps.watch import StepWatch
 from planc_runtime.interfaces.io_steps import BlindSpot, Unseen
+from planc_vocabulary.system_calls.descriptors import short_socket_path
 
 _SOCKET = "steps.sock"
 
@@ -70,7 +71,7 @@ class RemoteStepWatch(StepWatch):
         self._interceptors: list[_Interceptor] = []
         self._numbers = itertools.count(1)
         self._listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with short_path(str(self._path)) as address:
+        with short_socket_path(str(self._path)) as address:
             self._listener.bind(address)
         os.chmod(self._path, 0o600)
         self._listener.listen(socket.SOMAXCONN)

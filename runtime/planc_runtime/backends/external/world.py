@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc_runtime.backends.external.allowed_hosts import AllowedHosts
+from planc_runtime.backends.external.audit_filter import refused_in_workers, worker_environment
 from planc_runtime.backends.external.node import RemoteServer
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.interfaces.backend import HOST, FaultHandle, HostCommand, Settings
@@ -19,6 +20,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed
 from planc_runtime.interfaces.node import Node, NodeState, Placement
 from planc_runtime.interfaces.targets import ClusterTarget
 from planc_vocabulary.faults import HOOKED_FAULTS
+from planc_vocabulary.platform_support import LINUX, host_system
 from planc_vocabulary.server_addresses import Address, parse_address
 
 _MAX_LISTED = 5
@@ -38,6 +40,11 @@ class ExternalWorld:
         self._nodes: dict[str, RemoteServer] = {}
         self._commands: list[_Command] = []
         self._root = Path.cwd()
+        self._refusals = self._directory / "refused.txt"
+        self._guard: dict[str, str] = {}
+        """The variables for workers that do not inherit the guard from the kernel."""
+        if host_system() != LINUX:
+            self._guard = worker_environment(tuple(settings.allow_hosts), self._refusals)
 
     def now(self) -> float:
         return time.monotonic() - self._began
@@ -45,7 +52,8 @@ class ExternalWorld:
     @property
     def broken(self) -> str | None:
         """A refused connection looks like a failure of the system, so the run has no verdict."""
-        if not (refused := [str(each) for each in list(self._hosts.refused)[:_MAX_LISTED]]):
+        addresses = [*self._hosts.refused, *refused_in_workers(self._refusals)]
+        if not (refused := [*map(str, dict.fromkeys(addresses))][:_MAX_LISTED]):
             return None
         return (
             f"planc refused a connection to {', '.join(refused)}, which the command line does not "
@@ -102,7 +110,7 @@ class ExternalWorld:
                     stdin=asyncio.subprocess.DEVNULL,
                     stdout=output,
                     stderr=errors,
-                    env={**os.environ, **own, **command.env},
+                    env={**os.environ, **own, **command.env, **self._guard},
                     cwd=self._root if command.launch else None,
                     # Ctrl-C must not reach the undo of a hook.
                     start_new_session=True,

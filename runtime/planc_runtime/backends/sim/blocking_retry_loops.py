@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.unsupported import raise_unsupported
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
@@ -24,7 +25,7 @@ BUSY_RETRY_CALLS = 1_000
 """Number of failed calls at one instant after which a node counts as retrying without sleep."""
 BUSY_RETRY_DELAY = 0.005
 """Virtual seconds that each further failed call takes."""
-_HELP = "retry with `await asyncio.sleep`, or in a thread, or run the plan with --on local"
+_HELP = f"retry with `await asyncio.sleep`, or in a thread, or run the plan with {ON_LOCAL}"
 
 
 def sleep(process: Process, seconds: float) -> None:

@@ -42,10 +42,10 @@ from planc_runtime.backends.sim.file_durability_model import PAGE, File
 from planc_runtime.backends.sim.real_filesystem import (
     REAL_OPEN,
     Key,
+    Unreadable,
     content,
     key_of,
     path_of,
-    proc_fd_path,
     real,
     resolved,
     status,
@@ -93,7 +93,8 @@ class Disk:
         self._running = False
 
     def mount(self, root: Path) -> None:
-        self.root = os.path.realpath(root)
+        # Only the system knows the letter case in which it reports the paths of descriptors.
+        self.root = resolved(str(root)) if status(str(root)) else os.path.realpath(root)
 
     def holds(self, path: str) -> bool:
         return bool(self.root) and (path.startswith(self.root + os.sep) or path == self.root)
@@ -126,7 +127,9 @@ class Disk:
         inode = self._inodes.get(key)
         return inode if isinstance(inode, File) else None
 
-    def touch(self, path: str, found: os.stat_result, *, trusted: bool = False) -> File | None:
+    def touch(
+        self, path: str | int, found: os.stat_result, *, trusted: bool = False
+    ) -> File | None:
         """Start tracking a file, with its current contents as durable.
 
         Returns None for a file outside this disk. `trusted` skips the check for unobserved writes.
@@ -138,10 +141,13 @@ class Disk:
                 return None
             if not trusted and self._changed_unseen(found):
                 self._written_unseen(resolved(path))
-            file = self._inodes[key] = File(bytearray(content(path)), stat.S_IMODE(found.st_mode))
+            with self.rereading():
+                durable = bytearray(content(path))
+                file = self._inodes[key] = File(durable, stat.S_IMODE(found.st_mode))
         elif key in self.external:
             file.reread(0)
-            file.sync(path, found.st_size)
+            with self.rereading():
+                file.sync(path, found.st_size)
         self.external.discard(key)
         return file
 
@@ -203,7 +209,7 @@ class Disk:
             file.mode = stat.S_IMODE(found.st_mode)
         return file, found
 
-    def _folder(self, path: str) -> Folder | None:
+    def _folder(self, path: str | int) -> Folder | None:
         found = status(path)
         if found is None or not stat.S_ISDIR(found.st_mode):
             return None
@@ -222,7 +228,8 @@ class Disk:
 
     def sync_file(self, file: File, number: int) -> None:
         found = real.fstat(number)
-        file.sync(proc_fd_path(number), found.st_size)
+        with self.rereading():
+            file.sync(number, found.st_size)
         if file.mapped and file.dropped:
             self.note_unmodelled("a sync of a file in mmap() was retried after it had failed")
         if file.renamed:
@@ -231,8 +238,8 @@ class Disk:
             if named and key_of(named) == key_of(found) and (entry := self._entry(path)):
                 self._entries.sync_file(file, entry)
 
-    def sync_folder(self, path: str) -> None:
-        if (folder := self._folder(path)) is not None:
+    def sync_folder(self, number: int) -> None:
+        if (folder := self._folder(number)) is not None:
             self._entries.sync_folder(folder)
 
     def sync_all(self) -> None:
@@ -250,6 +257,14 @@ class Disk:
     def note_unmodelled(self, what: str) -> None:
         if what not in self.unmodelled:
             self.unmodelled.append(what)
+
+    @contextmanager
+    def rereading(self) -> Iterator[None]:
+        """Make a power loss unknown if the block needs content that this system hides."""
+        try:
+            yield
+        except Unreadable:
+            self.note_unmodelled("it synced a removed file that was open only for writing")
 
     def node_starts(self) -> None:
         self._adopt_external()

@@ -9,6 +9,7 @@ from typing import Any
 
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.network import Network
+from planc_vocabulary.system_calls.error_texts import printed_as
 
 Info = tuple[socket.AddressFamily, socket.SocketKind, int, str, tuple[Any, ...]]
 
@@ -34,7 +35,9 @@ def resolve(
     addresses = _addresses(network, caller, host, flags)
     version = socket.AF_INET6 if ":" in addresses[0] else socket.AF_INET
     if family not in (0, version):
-        raise socket.gaierror(socket.EAI_ADDRFAMILY, "Address family for hostname not supported")
+        raise socket.gaierror(
+            printed_as(socket.EAI_ADDRFAMILY, -9), "Address family for hostname not supported"
+        )
     number = _port(port)
     rest = (number, 0, 0) if version == socket.AF_INET6 else (number,)
     return [
@@ -51,15 +54,17 @@ def _addresses(network: Network, caller: Host, host: str | None, flags: int) -> 
     if (numeric := _numeric(host)) is not None:
         return [numeric]
     if flags & socket.AI_NUMERICHOST:
-        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        raise socket.gaierror(printed_as(socket.EAI_NONAME, -2), "Name or service not known")
     if host == "localhost" or host.endswith(".localhost"):
         return ["127.0.0.1"]
     if caller.denies("unresolved", not caller.resolves):
-        raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution")
+        raise socket.gaierror(
+            printed_as(socket.EAI_AGAIN, -3), "Temporary failure in name resolution"
+        )
     found = network.hosts.get(host.rstrip(".")) or network.hosts.get(host.lower())
     addresses = [found.address] if found else network.names.lookup(host.rstrip(".").lower())
     if not addresses:
-        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        raise socket.gaierror(printed_as(socket.EAI_NONAME, -2), "Name or service not known")
     return addresses
 
 
@@ -84,7 +89,7 @@ def _port(port: bytes | str | int | None) -> int:
             return socket.getservbyname(str(port))
         except OSError:
             raise socket.gaierror(
-                socket.EAI_SERVICE, "Servname not supported for ai_socktype"
+                printed_as(socket.EAI_SERVICE, -8), "Servname not supported for ai_socktype"
             ) from None
 
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.errors import NotSupported
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.callbacks import Callback
@@ -19,7 +20,7 @@ MAX_LATENESS = 0.25
 """Virtual seconds by which the wait of another node may delay the end of a wait."""
 _HELP = (
     "move the blocking call to a thread, as in `await asyncio.to_thread(server.serve_forever)`, "
-    "or run the plan with --on local"
+    f"or run the plan with {ON_LOCAL}"
 )
 
 

@@ -31,6 +31,7 @@ from planc_runtime.interfaces.fault_rules import (
     Ports,
     ResourceRule,
 )
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -180,7 +181,7 @@ class FaultMixin:
             refusal = NotSupported(
                 "sim",
                 f"model a power cut of node {node!r}: {reasons}",
-                help="run the plan with --on local, which sees every system call",
+                help=f"run the plan with {ON_LOCAL}, which sees every system call",
             )
             self.loop.refused.append(refusal)
             raise refusal

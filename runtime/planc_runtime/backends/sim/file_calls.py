@@ -11,7 +11,7 @@ from typing import Any
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT
 from planc_runtime.backends.sim.io_steps import FileCall
-from planc_runtime.backends.sim.real_filesystem import path_of, resolved, status
+from planc_runtime.backends.sim.real_filesystem import resolved, status
 from planc_vocabulary.io_steps import Verb
 
 
@@ -31,8 +31,7 @@ def on_name(verb: Verb, *paths: str) -> FileCall | None:
 
 
 def on_file(verb: Verb, file: int | str, data: Any = b"") -> FileCall:
-    path = path_of(file) if isinstance(file, int) else resolved(file)
-    return verb, (path,), bytes(memoryview(data))[:MAX_CONTENT]
+    return verb, (resolved(file),), bytes(memoryview(data))[:MAX_CONTENT]
 
 
 def writing(_: object, number: int, data: Any, *rest: object) -> FileCall:

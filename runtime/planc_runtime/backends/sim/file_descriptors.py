@@ -17,9 +17,11 @@ from planc_runtime.backends.sim import blocking_retry_loops, file_calls
 from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
+from planc_runtime.backends.sim.real_filesystem import key_of, real, resolved, status
 from planc_runtime.backends.sim.serialized_buffers import serialized
+from planc_runtime.backends.sim.unsupported import raise_unsupported
 from planc_vocabulary.io_steps import Verb
+from planc_vocabulary.system_calls.descriptors import IGNORES_LETTER_CASE, is_nameless
 
 WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -39,8 +41,8 @@ class Descriptor:
         self.key = key_of(found)
         self.mode: int = found.st_mode
         self.appends = bool(flags & os.O_APPEND)
-        self.syncs = bool(flags & os.O_DSYNC)
-        """True if every write is durable when it returns. O_SYNC includes O_DSYNC."""
+        self.syncs = bool(flags & (os.O_DSYNC | os.O_SYNC))
+        """True if every write is durable when it returns. On macOS, the flags are distinct."""
         self._file = self.disk.known(self.key)
 
     @property
@@ -87,13 +89,14 @@ class Descriptor:
         if not begin_sync(self.process, self._drop_dirty_pages):
             return
         if stat.S_ISDIR(self.mode):
-            self.disk.sync_folder(proc_fd_path(self.number))
+            self.disk.sync_folder(self.number)
         elif self.file is not None:
             self.disk.sync_file(self.file, self.number)
 
     def _drop_dirty_pages(self) -> None:
         if self.file is not None and self.process.loop.behaviour.strict_files:
-            self.file.fail_sync(proc_fd_path(self.number), self.size())
+            with self.disk.rereading():
+                self.file.fail_sync(self.number, self.size())
 
     def require_space(self, length: int, offset: int | None = None) -> None:
         """Raise ENOSPC where a write would grow the file; None is the descriptor's own offset."""
@@ -162,7 +165,7 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
     """Return a node's descriptor, also one that C code has opened on the node's disk."""
     known = descriptors.get(number)
     disk = process.host.disk
-    if known is None and disk.touch(proc_fd_path(number), real.fstat(number), trusted=syncing):
+    if known is None and disk.touch(number, real.fstat(number), trusted=syncing):
         return Descriptor(process, number)
     return known
 
@@ -170,6 +173,8 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
 @file_step(file_calls.opening)
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
     """Implement open(2), and record the file that it creates or truncates."""
+    if IGNORES_LETTER_CASE:
+        _require_same_case(process, path)
     if not flags & WRITING_FLAGS:
         return int(real.open(path, flags, mode))
     disk, found = process.host.disk, status(path)
@@ -184,11 +189,26 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
         file.truncated(0)
     else:
         number = real.open(path, flags, mode)
-        is_new = found is None or flags & os.O_TMPFILE == os.O_TMPFILE
+        is_new = found is None or is_nameless(flags)
         file = disk.created(number) if is_new else None
     if file is not None:
         file.modified = process.wall_now()
     return int(number)
+
+
+def _require_same_case(process: Process, path: str) -> None:
+    """Refuse a name that is a file of its own on Linux, but another file's on this host."""
+    found = status(path, follow=False)
+    if found is None or not stat.S_ISREG(found.st_mode):
+        return
+    stored = resolved(path)
+    asked, name = os.path.basename(path), os.path.basename(stored)
+    if asked != name and asked.casefold() == name.casefold() and process.host.disk.holds(stored):
+        raise_unsupported(
+            process,
+            f"tell the files `{asked}` and `{name}` apart on a volume that ignores letter case",
+            "write the reports to a case-sensitive volume: --reports DIR",
+        )
 
 
 def unlink_before_truncate(path: str) -> bool:

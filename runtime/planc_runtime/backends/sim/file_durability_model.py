@@ -80,8 +80,8 @@ class File:
             self.reread(min(offset for offset, _ in self._writes))
             self._writes.clear()
 
-    def sync(self, path: str, size: int) -> None:
-        """Make the file durable, except for its dropped pages. `path` is any path that opens it."""
+    def sync(self, source: str | int, size: int) -> None:
+        """Make the file durable, except for its dropped pages. `source` is a path or descriptor."""
         if self.mapped or size != self.size:
             self.reread(0)
         if self._reread_from is None:
@@ -90,7 +90,7 @@ class File:
         else:
             self.forget_writes()
             start = min(self._reread_from, len(self.durable)) // PAGE * PAGE
-            self._write_back(start, bytearray(content(path, start)))
+            self._write_back(start, bytearray(content(source, start)))
         self._clean(size)
 
     def _write_back(self, start: int, cached: bytearray) -> None:
@@ -111,7 +111,7 @@ class File:
     def _medium(self, page: int) -> bytearray:
         return self.durable[page * PAGE : min((page + 1) * PAGE, self._floor)]
 
-    def fail_sync(self, path: str, size: int) -> None:
+    def fail_sync(self, source: int, size: int) -> None:
         """Drop the dirty pages, as Linux does: they stay readable, and no retry writes them."""
         if self.mapped or size != self.size:
             self.reread(0)
@@ -119,7 +119,7 @@ class File:
         if self._reread_from is None:
             return
         first = self._reread_from // PAGE
-        cached = content(path, first * PAGE)
+        cached = content(source, first * PAGE)
         for page, at in enumerate(range(0, len(cached), PAGE), first):
             data = cached[at : at + PAGE].rstrip(b"\0")
             if data != self._medium(page).rstrip(b"\0"):

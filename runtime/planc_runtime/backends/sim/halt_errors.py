@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.package_sharing_policy import is_installed
 from planc_runtime.errors import Inconclusive
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
     from asyncio import Task
@@ -79,7 +80,7 @@ class Stalled(Inconclusive):
         super().__init__(
             f"the simulation is stalled: node {node!r} has blocked for {seconds:.0f} s at {line}",
             help="on sim, nodes can wait only for clocks, locks, queues, threads and sockets; "
-            "run the plan with --on local",
+            f"run the plan with {ON_LOCAL}",
         )
 
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.unsupported import unsupported_method
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
 
@@ -98,7 +99,7 @@ class ExecutorMixin(_Base):
 
 
 _STREAMS = "open it with asyncio.open_connection, start_server or create_datagram_endpoint"
-_LOCAL = "run the plan with --on local, or give the service a `python` entry that does it inline"
+_LOCAL = f"run the plan with {ON_LOCAL}, or give the service a `python` entry that does it inline"
 _ABSENT = {
     "start a subprocess": (_LOCAL, ("subprocess_exec", "subprocess_shell")),
     "send a file through asyncio's own sockets": (_STREAMS, ("sock_sendfile",)),

@@ -25,6 +25,7 @@ from planc_runtime.backends.sim.sockets import (
     Listener,
     bind_error,
     normalized,
+    os_error,
     reuse_of,
     server_of,
 )
@@ -167,7 +168,7 @@ class NetworkingMixin(_Base):
         process = self.process()
         if process.host.denies_descriptor():
             raise OSError(errno.EMFILE, os.strerror(errno.EMFILE))
-        error: OSError = OSError(errno.EHOSTUNREACH, os.strerror(errno.EHOSTUNREACH))
+        error = os_error(errno.EHOSTUNREACH)
         for *_, address in infos:
             handshake = Handshake(self._loop(), process, address[0], address[1])
             handshake.begin()

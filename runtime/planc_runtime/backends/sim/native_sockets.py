@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import ctypes
 import socket
-import sys
 from functools import cache
-from os import listdir, readlink
+from os import listdir
 from typing import Any
 
 from planc_runtime.errors import NotSupported
+from planc_vocabulary.platform_support import ON_LOCAL
+from planc_vocabulary.system_calls.descriptors import OWN_DESCRIPTORS, address_family
 
-HELP = "sockets that C code creates are not simulated, so run the plan with --on local"
-_DESCRIPTORS = "/proc/self/fd"
+HELP = f"sockets that C code creates are not simulated, so run the plan with {ON_LOCAL}"
 
 
 def refusal(node: str | None) -> NotSupported:
@@ -26,7 +26,7 @@ def refusal(node: str | None) -> NotSupported:
 
 def is_real_error(text: str) -> bool:
     """Return whether a node's output has the real kernel's error for a simulated address."""
-    return "Cannot assign requested address" in text or "Network is unreachable" in text
+    return " assign requested address" in text or "Network is unreachable" in text
 
 
 @cache
@@ -36,20 +36,24 @@ def _getsockname() -> Any:
 
 def has_real_port(number: int) -> bool:
     """Return whether a descriptor is a TCP or UDP socket that is really bound or connected."""
+    return _real_address(number) is not None
+
+
+def _real_address(number: int) -> bytes | None:
     address = ctypes.create_string_buffer(128)
     if _getsockname()(number, address, ctypes.byref(ctypes.c_uint32(len(address)))):
-        return False
-    family = int.from_bytes(address.raw[:2], sys.byteorder)
-    return family in (socket.AF_INET, socket.AF_INET6) and address.raw[2:4] != b"\0\0"
+        return None
+    is_internet = address_family(address.raw) in (socket.AF_INET, socket.AF_INET6)
+    return address.raw if is_internet and address.raw[2:4] != b"\0\0" else None
 
 
 def real_sockets() -> set[str]:
     """Return the identities of this process's sockets on the real network."""
     found = set()
     try:
-        for name in listdir(_DESCRIPTORS):
-            if has_real_port(int(name)):
-                found.add(readlink(f"{_DESCRIPTORS}/{name}"))
+        for name in listdir(OWN_DESCRIPTORS):
+            if (address := _real_address(int(name))) is not None:
+                found.add(address.hex())
     except OSError:
         pass
     return found

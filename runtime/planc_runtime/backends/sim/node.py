@@ -17,6 +17,7 @@ from planc_runtime.backends.sim.node_process_lifecycle import Incarnation, Main
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
+from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.cluster_environment import SimWorld
@@ -76,7 +77,7 @@ class SimNode:
             raise NotSupported(
                 "sim",
                 f"run the program of node {self._placement.name!r}",
-                help='give its service a `python "module:main"` entry, or run --on local',
+                help=f'give its service a `python "module:main"` entry, or run {ON_LOCAL}',
             )
         self._incarnations += 1
         self._policy, self._exit_state = launch.stop, NodeState.CRASHED

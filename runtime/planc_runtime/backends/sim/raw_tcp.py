@@ -19,7 +19,9 @@ from planc_runtime.backends.sim.tcp_transport import WINDOW, StreamTransport
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
 
-_CLOSED = READABLE | WRITABLE | select.POLLHUP | select.POLLRDHUP
+_PEER_CLOSED: int = getattr(select, "POLLRDHUP", 0)
+"""Only programs on Linux can ask for this event."""
+_CLOSED = READABLE | WRITABLE | select.POLLHUP | _PEER_CLOSED
 
 
 class RawStream:
@@ -98,7 +100,7 @@ class RawStream:
             return _CLOSED | (select.POLLERR if self._error else 0)
         events = READABLE if transport._inbox else 0
         if transport._fin_arrived or transport._read_shut:
-            events = READABLE | select.POLLRDHUP | (select.POLLHUP if transport._fin_sent else 0)
+            events = READABLE | _PEER_CLOSED | (select.POLLHUP if transport._fin_sent else 0)
         transport.needs_window = transport.in_flight >= WINDOW and not transport._fin_sent
         return events if transport.needs_window else events | WRITABLE
 

@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from types import SimpleNamespace
 from typing import Any
 
+from planc_vocabulary.system_calls import descriptors
+
 real: Any = SimpleNamespace(**vars(os))
 """The module `os` as it was before any simulation began."""
 REAL_OPEN = io.open
@@ -30,30 +32,33 @@ def status(path: str | int, *, follow: bool = True) -> os.stat_result | None:
     return found
 
 
-def proc_fd_path(number: int) -> str:
-    """Return a path that reopens a descriptor's file, whatever its name and mode are."""
-    return f"/proc/self/fd/{number}"
+class Unreadable(OSError):
+    """The content of a descriptor cannot be read on this system; see `descriptors.reopen`."""
 
 
 def path_of(number: int) -> str:
     """Return the current path of an open file or folder. Raises EBADF for a closed descriptor."""
-    real.fstat(number)
-    return str(real.readlink(proc_fd_path(number)))
+    return descriptors.path_of(number)
 
 
-def resolved(path: str) -> str:
-    """Resolve the symbolic links in a path. Raises OSError if it does not exist."""
-    number = real.open(path, os.O_PATH)
+def resolved(file: str | int) -> str:
+    """Return the path of a file without symbolic links. Raises OSError if it does not exist."""
+    return path_of(file) if isinstance(file, int) else descriptors.resolved(file)
+
+
+def content(file: str | int, start: int = 0) -> bytes:
+    """Read a file by its path or descriptor, whose offset does not change."""
+    number = descriptors.reopen(file) if isinstance(file, int) else real.open(file, os.O_RDONLY)
+    if number is None:
+        raise Unreadable
     try:
-        return path_of(number)
+        parts = []
+        while part := real.pread(number, max(real.fstat(number).st_size - start, 1), start):
+            parts.append(part)
+            start += len(part)
+        return b"".join(parts)
     finally:
         real.close(number)
-
-
-def content(path: str, start: int = 0) -> bytes:
-    with REAL_OPEN(path, "rb", buffering=0) as stream:
-        stream.seek(start)
-        return stream.readall()
 
 
 def tree(root: str) -> Iterator[tuple[str, os.stat_result]]:

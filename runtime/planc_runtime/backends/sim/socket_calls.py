@@ -21,11 +21,13 @@ from planc_runtime.backends.sim.raw_udp import RawDatagrams
 from planc_runtime.backends.sim.readiness import Watch
 from planc_runtime.backends.sim.socket_table import ALWAYS
 from planc_runtime.backends.sim.sockets import LINGER, Listener, os_error, reuse_of
+from planc_vocabulary.system_calls.error_texts import error_number
 
 T = TypeVar("T")
 
 _BACKLOG = 128
 """The default of `socket.listen`."""
+_ERROR_QUEUE = getattr(socket, "MSG_ERRQUEUE", 0)
 
 
 def _endpoint(process: Process, sock: socket.socket) -> Any:
@@ -174,7 +176,7 @@ def connect_ex(process: Process, sock: socket.socket, address: Any) -> int:
     except socket.gaierror:
         raise
     except OSError as error:
-        return error.errno or errno.EAGAIN
+        return error.errno or error_number(errno.EAGAIN)
     return 0
 
 
@@ -191,7 +193,7 @@ def recvfrom(process: Process, sock: socket.socket, size: int, flags: int = 0) -
     peek = bool(flags & socket.MSG_PEEK)
     if sock.type == socket.SOCK_DGRAM:
         port = _datagrams(process, sock)
-        if flags & socket.MSG_ERRQUEUE:
+        if flags & _ERROR_QUEUE:
             raise os_error(errno.EAGAIN)
         receive = partial(port.receive_from, size, peek=peek)
         datagram, source = _block(sock, port, POLLIN, receive, "recv", flags)

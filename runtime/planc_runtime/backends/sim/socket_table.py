@@ -113,7 +113,8 @@ class SocketTable:
 
 def _inode(number: int) -> int:
     found = status(number)
-    return 0 if found is None else found.st_ino
+    # On macOS, the inode of every TCP and UDP socket is 0.
+    return -1 if found is None else found.st_ino
 
 
 def descriptor_number(file: Any) -> int:

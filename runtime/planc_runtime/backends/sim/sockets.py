@@ -10,7 +10,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import itertools
-import os
 import select
 import socket
 import struct
@@ -21,6 +20,7 @@ from weakref import WeakValueDictionary
 
 from planc_runtime.backends.sim.ports import WILDCARDS, Reuse
 from planc_runtime.backends.sim.process import Process
+from planc_vocabulary.system_calls.error_texts import error_number, error_text
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.tcp_transport import StreamTransport
@@ -246,8 +246,9 @@ class Bindings:
             listener.close()
 
 
-def os_error(number: int) -> OSError:
-    return OSError(number, os.strerror(number))
+def os_error(number: int, text: str | None = None) -> OSError:
+    """Return an error that reads as on Linux, since a node may put its text into a reply."""
+    return OSError(error_number(number), text or error_text(number))
 
 
 def reuse_of(sock: socket.socket) -> Reuse:
@@ -256,8 +257,10 @@ def reuse_of(sock: socket.socket) -> Reuse:
 
 
 def bind_error(number: int, address: str, port: int) -> OSError:
-    reason = os.strerror(number).lower()
-    return OSError(number, f"error while attempting to bind on address {(address, port)}: {reason}")
+    reason = error_text(number).lower()
+    return os_error(
+        number, f"error while attempting to bind on address {(address, port)}: {reason}"
+    )
 
 
 def normalized(host: str | None) -> str:

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import asyncio
 import errno
-import os
 from asyncio import sslproto
 from collections.abc import Callable
 from contextvars import copy_context
@@ -14,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.sockets import Listener, SimSocket
+from planc_runtime.backends.sim.sockets import Listener, SimSocket, os_error
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
 from planc_runtime.backends.sim.watched_transport import AcceptedTransport, OpenedTransport
 
@@ -138,9 +137,8 @@ class Handshake:
         def tell() -> None:
             if not self.connected.done():
                 text = f"Connect call failed {(self.address, self.port)}"
-                if number == errno.ETIMEDOUT:
-                    text = os.strerror(number)
-                self.connected.set_exception(OSError(number, text))
+                is_timeout = number == errno.ETIMEDOUT
+                self.connected.set_exception(os_error(number, None if is_timeout else text))
 
         self.loop.at(max(when, self.loop.now), tell, (), self._gate.context, self._gate)
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import errno
-import os
 from contextvars import Context
 from typing import TYPE_CHECKING, Any
 
@@ -16,7 +15,7 @@ from planc_runtime.backends.sim.io_steps import cannot_see
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.backends.sim.ports import Reuse
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.sockets import SimSocket
+from planc_runtime.backends.sim.sockets import SimSocket, os_error
 from planc_runtime.interfaces.io_steps import Unseen
 
 if TYPE_CHECKING:
@@ -102,7 +101,7 @@ class DatagramTransport(asyncio.DatagramTransport):
         if addr is None:
             raise ValueError("sendto() of an unconnected endpoint needs an address")
         if len(data) > MAX_PAYLOAD:
-            self._error(OSError(errno.EMSGSIZE, os.strerror(errno.EMSGSIZE)))
+            self._error(os_error(errno.EMSGSIZE))
             return
         self._send(bytes(data), str(addr[0]), int(addr[1]))
 
@@ -155,7 +154,7 @@ class DatagramTransport(asyncio.DatagramTransport):
             self.network.loop.at(
                 now + reverse.latency(now, 56),
                 self._error,
-                (ConnectionRefusedError(errno.ECONNREFUSED, os.strerror(errno.ECONNREFUSED)),),
+                (os_error(errno.ECONNREFUSED),),
                 self._context,
                 self.gate,
             )

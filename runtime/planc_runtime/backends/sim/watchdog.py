@@ -19,13 +19,14 @@ from time import monotonic, process_time, thread_time
 from types import CodeType, FrameType
 from typing import Any
 
-from planc_runtime.backend_support.resident_memory import resident_mebibytes
 from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, busy_line
 from planc_runtime.backends.sim.native_sockets import real_sockets, refusal
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.errors import PlancError
+from planc_vocabulary.system_calls.processes import spare_signal
+from planc_vocabulary.system_calls.resources import resident_mebibytes
 
 CALLBACK_TIMEOUT = 20.0
 """Real seconds for which one callback of a node may block without using the CPU."""
@@ -35,9 +36,6 @@ _IDLE_CHECKS = 10
 """The number of samples without an event after which the running callback is inspected."""
 _BLOCKED_SHARE = 0.01
 """A callback that gets less of a CPU is blocked. Even an overloaded host gives it more."""
-
-_SIGNAL_OFFSET = 3
-"""Offset of the signal from SIGRTMAX. Other libraries use the first and last real-time signals."""
 
 
 class Watchdog:
@@ -53,7 +51,7 @@ class Watchdog:
         self._samples = 0
         self._exceeded: PlancError | None = None
         self._main = threading.get_ident()
-        self._signal = signal.SIGRTMAX - _SIGNAL_OFFSET
+        self._signal = spare_signal()
         self._places: tuple[CodeType, ...] = (
             SimLoop._run_once.__code__,
             SimLoop.run_callback.__code__,

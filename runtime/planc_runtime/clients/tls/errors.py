@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import socket
 import ssl
 from typing import TypeGuard
@@ -10,6 +9,7 @@ from typing import TypeGuard
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.system_calls.error_texts import error_text
 
 _ALERTS = {
     "CERTIFICATE_REQUIRED": "the server wants a certificate, and none is shown",
@@ -75,7 +75,7 @@ def reason_of(error: OSError, config: TlsConfig | None) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         return _verification_failure(error)
     if not isinstance(error, ssl.SSLError):
-        return os.strerror(error.errno).lower() if error.errno else str(error)
+        return error_text(error.errno).lower() if error.errno else str(error)
     if (alert_name := _alert_name(error)) is not None:
         # Before TLS 1.3, there is no specific alert for a missing certificate.
         wanted = not has_certificate and alert_name in ("BAD_CERTIFICATE", "HANDSHAKE_FAILURE")
@@ -98,7 +98,7 @@ def failure_text(error: BaseException, config: TlsConfig | None) -> str:
     if isinstance(error, socket.gaierror):
         return "the host name cannot be resolved"
     if isinstance(error, OSError) and error.errno is not None:
-        return os.strerror(error.errno).lower()
+        return error_text(error.errno).lower()
     if isinstance(error, EOFError):
         return "the connection was closed before the answer had ended"
     return str(error) or type(error).__name__

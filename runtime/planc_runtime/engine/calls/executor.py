@@ -51,6 +51,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.platform_support import ON_LOCAL
 from planc_vocabulary.rolled_back import FLUSH
 
 T = TypeVar("T")
@@ -294,7 +295,7 @@ class CallExecutor:
             raise NotSupported(
                 self._topology.world.name,
                 "run programs",
-                help="exec needs real processes: --on local",
+                help=f"exec needs real processes: {ON_LOCAL}",
             )
         scope = self._context.scope()
         if on is None:

@@ -15,6 +15,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.scope import Scope
+from planc_vocabulary.platform_support import ON_LOCAL
 
 
 def program_transport(
@@ -23,7 +24,7 @@ def program_transport(
     """Return the factory of a client's transport. Raises NotSupported in a simulation."""
     if traits_of(world.name).simulated:
         # The program would not reach the simulated nodes, but the real network of this host.
-        reason = f"the program of the client {client.name} needs real processes: --on local"
+        reason = f"the program of the client {client.name} needs real processes: {ON_LOCAL}"
         raise NotSupported(world.name, "run programs", help=reason)
 
     def command(endpoint: Endpoint) -> tuple[str, ...]:

@@ -44,6 +44,7 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.system_calls.processes import FORKS_ANY_WORK
 
 _ASKED = 3
 _ASK_TIMEOUT, _ASK_PAUSE = 15.0, 0.25
@@ -149,6 +150,7 @@ class LoadRunner:
         # A control keeps its state in this process, so its load is not forked.
         if (
             parts > 1
+            and FORKS_ANY_WORK
             and not self._has_worker_processes(client)
             and not self.controls.applies_defect
             and not self.oplog.is_watched

@@ -20,6 +20,7 @@ from planc_vocabulary.compose.host_access import allowed_access
 from planc_vocabulary.compose.loader import Selection, load_stack, read_file
 from planc_vocabulary.compose.secret_values import secret_values
 from planc_vocabulary.compose.stack import Stack
+from planc_vocabulary.platform_support import with_backend
 
 Stacks = dict[tuple[str, ...], Stack]
 
@@ -33,7 +34,9 @@ def with_stacks(
     """
     declaration, backend = config.declaration, config.options.backend
     if not traits_of(backend).compose:
-        raise NotSupported(backend, "run a Compose stack", help="run it with `--on docker`")
+        raise NotSupported(
+            backend, "run a Compose stack", help=f"run it with {with_backend('docker')}"
+        )
     stacks = read_stacks(declaration.clusters, config.root)
     clusters = tuple(
         replace(

@@ -41,6 +41,7 @@ from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, Sto
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.entities import Cluster, PlantedBug, Service
 from planc_runtime.plan.scope import Scope
+from planc_vocabulary.platform_support import ON_DOCKER, ON_LOCAL
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,7 +168,7 @@ class LaunchBuilder:
             if service.python is None and not runs_from_image(service, self.world):
                 raise NotSupported(
                     self.world.name,
-                    f"run the image of service {service.name!r}; run it --on docker",
+                    f"run the image of service {service.name!r}; run it {ON_DOCKER}",
                     help="a service that also has `command` or `python` runs without its image",
                 )
             return None
@@ -176,7 +177,7 @@ class LaunchBuilder:
                 raise NotSupported(
                     self.world.name,
                     f"run the program of service {service.name!r}",
-                    help='give it a `python "module:main"` form, or run it --on local',
+                    help=f'give it a `python "module:main"` form, or run it {ON_LOCAL}',
                 )
             return None
         argv = render_argv(service.command, scope)

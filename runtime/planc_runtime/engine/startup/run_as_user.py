@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import os
-import pwd
 import re
 from pathlib import Path
 
 from planc_runtime.backend_support.launch import user_prefix
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import NodeFiles
+from planc_vocabulary.system_calls.processes import user_id
 
 _READ_SEARCH = "dac_read_search", 1 << 2
 """The name and bit of the capability that bypasses directory permissions (capabilities(7))."""
@@ -20,8 +19,10 @@ def as_user(user: str, argv: tuple[str, ...], data: Path, files: NodeFiles) -> t
 
     The command is unchanged unless planc runs as root. Raises CannotRun.
     """
-    if not user or os.geteuid() != 0:
+    if not user or user_id() != 0:
         return argv
+    import pwd  # Windows lacks it, and has no root.
+
     try:
         account = pwd.getpwnam(user)
     except KeyError:

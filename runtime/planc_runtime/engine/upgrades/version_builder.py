@@ -21,6 +21,7 @@ from planc_runtime.interfaces.node import Launch
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.upgrades import Version
+from planc_vocabulary.platform_support import ON_DOCKER
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +76,7 @@ class VersionBuilder:
         if changes.image is None and changes.build is None and not changes.args:
             return container
         if not isinstance(self.world, PreparesContainers):
-            raise NotSupported(self.world.name, "upgrade to an image", help="run it --on docker")
+            raise NotSupported(self.world.name, "upgrade to an image", help=f"run it {ON_DOCKER}")
         container = container or Container()
         if changes.image is not None:
             image = render_template(changes.image, scope)

@@ -9,9 +9,6 @@ import socket
 from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor
 
-from planc_runtime.linux.netns import socket_factory
-from planc_runtime.linux.netns.rpc_client import NetnsClient
-
 
 class HostContext:
     """One host, with a `context` for async code and threads for blocking code.
@@ -37,13 +34,19 @@ class HostContexts:
 
     def __init__(self, own: str, descriptor: int | None) -> None:
         self._own_host = own
-        self._netns = None if descriptor is None else NetnsClient(socket.socket(fileno=descriptor))
-        if self._netns is not None:
+        self._netns = None
+        if descriptor is not None:
+            # Only Linux has test networks, and only there do their modules load.
+            from planc_runtime.linux.netns import rpc_client, socket_factory
+
+            self._netns = rpc_client.NetnsClient(socket.socket(fileno=descriptor))
             socket_factory.SocketPatch().__enter__()
 
     def of(self, host: str) -> HostContext:
         if self._netns is None or host in ("", self._own_host):
             return HostContext(host)
+        from planc_runtime.linux.netns import socket_factory
+
         factory = socket_factory.NetnsSocketFactory(self._netns, host)
         host_context = HostContext(host, factory.redirect_thread)
         host_context.context.run(socket_factory.use_factory, factory)

@@ -19,6 +19,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
+from planc_runtime.backends.external.audit_filter import guard_worker
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
@@ -233,6 +234,7 @@ async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
 
 
 def main() -> None:
+    guard_worker()
     folder, _, name = sys.argv[1].rpartition("/")
     original_cwd = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
-import os
 import pickle
 import socket
 from collections.abc import Awaitable, Callable, Iterator, Sequence
@@ -25,6 +24,7 @@ from planc_runtime.errors import CannotRun, NotInstalled, StepFailed, UserCodeFa
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.system_calls.descriptors import short_socket_path
 
 _CONNECT_TIMEOUT = 60.0
 """Seconds that the worker has to connect. It needs a fraction of a second on an idle host."""
@@ -321,16 +321,15 @@ def _is_in(history: History, operation: Operation) -> bool:
 @contextlib.contextmanager
 def _listening(folder: Path, name: str) -> Iterator[tuple[socket.socket, str]]:
     """Listen on a Unix socket in a folder whose path may exceed the address limit of 107 bytes."""
-    descriptor = os.open(folder, os.O_PATH | os.O_DIRECTORY)
     listener = socket.socket(socket.AF_UNIX)
     path = folder / f"{name}.sock"
     try:
         path.unlink(missing_ok=True)
-        listener.bind(f"/proc/self/fd/{descriptor}/{path.name}")
+        with short_socket_path(str(path)) as address:
+            listener.bind(address)
         listener.listen(1)
         listener.setblocking(False)
         yield listener, str(path)
     finally:
         listener.close()
-        os.close(descriptor)
         path.unlink(missing_ok=True)

@@ -22,6 +22,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
+from planc_vocabulary.system_calls.resources import usable_cpus
 
 FOLDER = Path(".planc", "baselines")
 NEEDED = 3
@@ -112,7 +113,7 @@ def fingerprint() -> str:
     parts = (
         _read("/etc/machine-id"),
         _processor(),
-        str(len(os.sched_getaffinity(0))),
+        str(len(usable_cpus())),
         str(os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 30),
         platform.release(),
         ".".join(platform.python_version_tuple()[:2]),

@@ -126,7 +126,7 @@ def test_a_packet_fault_reports_why_the_proxy_lacks_it() -> None:
 def test_the_doctor_prints_one_line_per_backend() -> None:
     done = _denied("unshare", *DOCTOR[:-2])
     lines = dict(line.split(None, 1) for line in done.stdout.splitlines())
-    assert list(lines) == ["sim", "local", "docker"]
+    assert list(lines) == ["sim", "local", "docker", "kubernetes", "external"]
     assert lines["local"].startswith("available with limits: network mode redirect")
     assert "missing corrupt, drop, duplicate, fail_names" in lines["local"]
     assert "unshare: Operation not permitted" in lines["local"]

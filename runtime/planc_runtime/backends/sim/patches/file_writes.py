@@ -9,6 +9,7 @@ import errno
 import fcntl
 import os
 import re
+import shutil
 import stat
 from collections.abc import Callable
 from typing import Any
@@ -26,6 +27,7 @@ from planc_runtime.backends.sim.patches.path_operations import absolute_path
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.real_filesystem import real
 from planc_vocabulary.io_steps import Verb
+from planc_vocabulary.system_calls.descriptors import SYNC_COMMANDS
 
 _fcntl = fcntl.fcntl
 _STANDARD_STREAMS = (0, 1, 2)
@@ -57,6 +59,9 @@ def apply(patches: Patches) -> None:
         if hasattr(real, name):
             patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
     patches.function(fcntl, "fcntl", per_process(_fcntl, _control, nodes_only=True))
+    if getattr(shutil, "_HAS_FCOPYFILE", False):
+        # On macOS, `shutil` would copy files in C.
+        patches.set(shutil, "_HAS_FCOPYFILE", False)
     _watch_ctypes(patches)
 
 
@@ -83,6 +88,9 @@ def _dup2(process: Process, fd: int, fd2: int, inheritable: bool = True) -> int:
 
 
 def _control(process: Process, fd: Any, command: int, *args: Any) -> Any:
+    if command in SYNC_COMMANDS:
+        _fsync(process, fd)
+        return 0
     result = _fcntl(fd, command, *args)
     if command in (fcntl.F_DUPFD, fcntl.F_DUPFD_CLOEXEC):
         _duplicated(process, _number(fd), result)

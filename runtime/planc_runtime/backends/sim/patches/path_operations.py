@@ -62,7 +62,8 @@ def apply(patches: Patches) -> None:
         "getcwd": _getcwd,
     }
     for name in (*_BY_PATH, *_ATTRIBUTES):
-        replaced[name] = _in_folder(getattr(real, name))
+        if hasattr(real, name):
+            replaced[name] = _in_folder(getattr(real, name))
     for name, simulated in replaced.items():
         patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
     patches.undo(descriptors.clear)

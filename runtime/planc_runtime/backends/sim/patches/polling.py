@@ -9,8 +9,7 @@ import selectors
 import sys
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
-from select import EPOLLET, EPOLLONESHOT, POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
-from select import epoll as real_epoll
+from select import POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
 from typing import Any, Self, TypeVar
 
 from planc_runtime.backends.sim.loop_scheduling import QUANTUM
@@ -19,6 +18,7 @@ from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.readiness import Watch
 from planc_runtime.backends.sim.socket_table import descriptor_number
 from planc_runtime.backends.sim.sockets import FIRST_DESCRIPTOR, os_error
+from planc_runtime.backends.sim.unsupported import unsupported_function
 
 T = TypeVar("T")
 
@@ -27,18 +27,28 @@ _SELECTED = ((POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0))
 """The requested and the implied events of the three sets of select(2)."""
 _CONNECTION_POOLS = ("urllib3.util.wait", "httpcore._utils")
 """These see an idle blocking connection as closed and reconnect. Saved seeds rely on that."""
+_EPOLLET, _EPOLLONESHOT = 1 << 31, 1 << 30
+real_epoll: Any = getattr(select, "epoll", None)
 
 
 def apply(patches: Patches) -> None:
     patches.function(select, "poll", per_process(select.poll, Poll))
-    patches.function(select, "epoll", per_process(select.epoll, Epoll, nodes_only=True))
     patches.function(select, "select", per_process(select.select, _select, nodes_only=True))
-    for selector, name, simulated in (
-        (selectors.PollSelector, "_selector_cls", Poll),
-        (selectors.EpollSelector, "_selector_cls", Epoll),
-        (selectors.SelectSelector, "_select", _select),
-    ):
-        patches.held(selector, name, per_process(vars(selector)[name], simulated, nodes_only=True))
+    _patch_selector(patches, selectors.PollSelector, "_selector_cls", Poll)
+    _patch_selector(patches, selectors.SelectSelector, "_select", _select)
+    if real_epoll is not None:
+        patches.function(select, "epoll", per_process(real_epoll, Epoll, nodes_only=True))
+        _patch_selector(patches, vars(selectors)["EpollSelector"], "_selector_cls", Epoll)
+        return
+    # A node's default selector must report events in the same order as on Linux.
+    patches.set(selectors, "DefaultSelector", _DefaultSelector)
+    if (kqueue := getattr(select, "kqueue", None)) is not None:
+        refusal = unsupported_function("use kqueue", "use `selectors.DefaultSelector`")
+        patches.function(select, "kqueue", per_process(kqueue, refusal, nodes_only=True))
+
+
+def _patch_selector(patches: Patches, selector: type, name: str, simulated: Any) -> None:
+    patches.held(selector, name, per_process(vars(selector)[name], simulated, nodes_only=True))
 
 
 def _await_events(
@@ -131,15 +141,15 @@ class Epoll:
 
     def __init__(self, process: Process, sizehint: int = -1, flags: int = 0) -> None:
         self._process = process
-        self._real = real_epoll(sizehint, flags)
+        self._real = real_epoll(sizehint, flags) if real_epoll else _NoKernel()
         self._interests: dict[int, _Interest] = {}
 
     @property
     def closed(self) -> bool:
-        return self._real.closed
+        return bool(self._real.closed)
 
     def fileno(self) -> int:
-        return self._real.fileno()
+        return int(self._real.fileno())
 
     def close(self) -> None:
         self._real.close()
@@ -189,12 +199,40 @@ class Epoll:
                 del self._interests[number]  # Closing a descriptor removes it.
                 continue
             interest.endpoint = endpoint
-            if interest.reported is not None and mask & EPOLLONESHOT:
+            if interest.reported is not None and mask & _EPOLLONESHOT:
                 continue
             if not events and endpoint is None:
                 interest.reported = None
             if events and not (
-                mask & EPOLLET and interest.reported == getattr(endpoint, "changes", 0)
+                mask & _EPOLLET and interest.reported == getattr(endpoint, "changes", 0)
             ):
                 found.append((number, events))
         return found
+
+
+class _NoKernel:
+    """Stands in for the real instance of an `Epoll` on a system without epoll."""
+
+    closed = False
+
+    def fileno(self) -> int:
+        return -1
+
+    def close(self) -> None:
+        self.closed = True
+
+    def register(self, number: int, mask: int = 0) -> None:
+        """Do nothing, because the selector has validated the call."""
+
+    modify = unregister = register
+
+
+class _EpollAsPoll(Epoll):
+    """An `Epoll` whose timeouts are in milliseconds."""
+
+    def poll(self, timeout: float | None = None, maxevents: int = -1) -> list[tuple[int, int]]:
+        return super().poll(None if timeout is None else timeout * 1e-3, maxevents)
+
+
+class _DefaultSelector(selectors.PollSelector):
+    _selector_cls = staticmethod(per_process(select.poll, _EpollAsPoll, nodes_only=True))

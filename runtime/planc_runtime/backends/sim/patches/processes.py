@@ -16,8 +16,9 @@ from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.unsupported import unsupported_function
+from planc_vocabulary.platform_support import ON_LOCAL
 
-_CHILDREN = "run the plan with --on local, where nodes are real processes"
+_CHILDREN = f"run the plan with {ON_LOCAL}, where nodes are real processes"
 _HOST = os.uname()
 _ARCHITECTURE = (f"{sys.maxsize.bit_length() + 1}bit", "ELF")
 """The result of `platform.architecture`, which would run the program `file`."""

@@ -21,6 +21,8 @@ from planc_runtime.backends.sim.readiness import HELP, Watch
 from planc_runtime.backends.sim.real_filesystem import status
 from planc_runtime.backends.sim.sockets import LINGER
 from planc_runtime.backends.sim.unsupported import unsupported_function
+from planc_vocabulary.platform_support import MACOS, host_system
+from planc_vocabulary.system_calls.error_texts import error_number
 
 _RECEIVING = ("accept", "recv", "recv_into", "recvfrom", "recvfrom_into", "recvmsg")
 _SENDING = ("send", "sendall", "sendto", "sendmsg", "shutdown", "connect", "connect_ex")
@@ -49,6 +51,8 @@ def apply(patches: Patches) -> None:
         return read(number, size)
 
     patches.function(os, "read", per_process(read, read_when_ready, nodes_only=True))
+    if host_system() == MACOS:
+        _hide_system_proxies(patches)
     for name, simulated in (
         ("getaddrinfo", _getaddrinfo),
         ("gethostbyname", lambda process, host: _host_entry(process, host)[2][0]),
@@ -60,6 +64,17 @@ def apply(patches: Patches) -> None:
     ):
         real = getattr(socket, name)
         patches.function(socket, name, per_process(real, simulated))
+
+
+def _hide_system_proxies(patches: Patches) -> None:
+    """Hide the proxies in the settings of macOS. Asking for them can also crash a fork."""
+
+    def hide(request: Any) -> None:
+        if "_get_proxies" in vars(request):
+            patches.set(request, "_get_proxies", dict)
+            patches.set(request, "_get_proxy_settings", lambda: {"exclude_simple": False})
+
+    patches.when_imported("urllib.request", hide)
 
 
 def _override(patches: Patches, name: str, method: Any) -> None:
@@ -129,7 +144,7 @@ def _report_errors(patches: Patches) -> None:
         if args == (socket.SOL_SOCKET, socket.SO_ERROR):
             endpoint = process.loop.sockets.of(sock)
             if hasattr(endpoint, "take_error"):
-                return endpoint.take_error()
+                return error_number(endpoint.take_error())
         return real(sock, *args)
 
     _override(patches, "getsockopt", per_process(real, getsockopt))

@@ -91,6 +91,8 @@ class Library:
         self._calls.sqlite3_vfs_find.restype = POINTER(FileSystem)
         self._calls.sqlite3_vfs_find.argtypes = [c_char_p]
         self._calls.sqlite3_vfs_register.argtypes = [POINTER(FileSystem), c_int]
+        # Apple's arm64 passes variadic arguments differently, so ctypes must know the fixed ones.
+        self._calls.sqlite3_test_control.argtypes = [c_int]
 
     def usual(self) -> FileSystem:
         found: FileSystem = self._calls.sqlite3_vfs_find(None).contents

@@ -1,0 +1,97 @@
+"""Signals, users, pipes and forks."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+
+KILL = 9
+"""SIGKILL. Windows has no such signal, but passes its number to sessions on other hosts."""
+
+FORKS_ANY_WORK = sys.platform == "linux"
+"""Whether a fork without exec may do any work.
+
+On macOS it crashes in system frameworks, which resolve host names and find proxies (see the manual
+of `os.fork`). Only a simulation, which uses neither, is forked there.
+"""
+
+if sys.platform == "win32":
+    import time
+
+    STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+    _PEEK_INTERVAL = 0.01
+
+    def user_id() -> int | None:
+        return None
+
+    def has_user(name: str) -> bool:
+        return False
+
+    def wait_for_pipe(descriptor: int, timeout: float) -> bool:
+        """Return whether a read would not block. `select` accepts only sockets on Windows."""
+        import _winapi
+        import msvcrt
+
+        handle, deadline = msvcrt.get_osfhandle(descriptor), time.monotonic() + timeout
+        try:
+            while not _winapi.PeekNamedPipe(handle)[0]:
+                if time.monotonic() >= deadline:
+                    return False
+                time.sleep(_PEEK_INTERVAL)
+        except BrokenPipeError:
+            pass  # The read returns the end of the pipe.
+        return True
+
+    def is_in_foreground(terminal: int) -> bool:
+        return False
+
+    def bring_to_foreground(terminal: int, group: int | None = None) -> None:
+        """Do nothing, because Windows has no job control."""
+
+else:
+    STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+    def user_id() -> int | None:
+        """Return the effective user id, or None where users have no number."""
+        return os.geteuid()
+
+    def has_user(name: str) -> bool:
+        import pwd
+
+        try:
+            pwd.getpwnam(name)
+        except KeyError:
+            return False
+        return True
+
+    def wait_for_pipe(descriptor: int, timeout: float) -> bool:
+        """Wait up to `timeout` seconds, and return whether a read would not block."""
+        import select
+
+        poll = select.poll()
+        poll.register(descriptor, select.POLLIN)
+        return bool(poll.poll(timeout * 1000))
+
+    def is_in_foreground(terminal: int) -> bool:
+        """Return whether this process may read from a terminal. Raises OSError."""
+        return os.tcgetpgrp(terminal) == os.getpgrp()
+
+    def bring_to_foreground(terminal: int, group: int | None = None) -> None:
+        """Give a terminal to a process group (default: this one). Raises OSError."""
+        # A background process receives SIGTTOU for this call, which would stop it.
+        previous_handler = signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+        try:
+            os.tcsetpgrp(terminal, os.getpgrp() if group is None else group)
+        finally:
+            signal.signal(signal.SIGTTOU, previous_handler)
+
+
+def spare_signal() -> int:
+    """Return a signal that tested programs and their libraries are unlikely to handle."""
+    if sys.platform == "linux":
+        # Other libraries use the first and last real-time signals.
+        return signal.SIGRTMAX - 3
+    if sys.platform == "darwin":
+        return signal.SIGVTALRM
+    raise NotImplementedError

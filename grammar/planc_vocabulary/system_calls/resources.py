@@ -1,0 +1,56 @@
+"""The CPUs, memory and descriptors that this process has."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+
+TICKS_PER_SECOND = 100
+"""USER_HZ, the unit of the times in Linux's /proc."""
+_MACOS_OPEN_MAX = 10_240
+"""The largest limit on descriptors that every version of macOS accepts (setrlimit(2))."""
+
+
+def usable_cpus() -> set[int]:
+    """Return the numbers of the CPUs on which this process may run."""
+    if sys.platform == "linux":
+        return os.sched_getaffinity(0)
+    return set(range(os.cpu_count() or 1))
+
+
+def seconds_since_boot() -> float:
+    if sys.platform == "linux":
+        return time.clock_gettime(time.CLOCK_BOOTTIME)
+    return time.monotonic()
+
+
+def resident_mebibytes() -> float:
+    """Return the resident memory of this process in MiB, or 0 if the system does not report it.
+
+    macOS reports the peak, so memory that was freed and is used again is not counted twice.
+    """
+    if sys.platform == "linux":
+        try:
+            with open("/proc/self/statm", "rb", buffering=0) as file:
+                return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") / (1 << 20)
+        except (OSError, ValueError, IndexError):
+            return 0.0
+    elif sys.platform == "darwin":
+        import resource
+
+        # Unlike Linux, macOS counts bytes here (getrusage(2)).
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (1 << 20)
+    else:
+        return 0.0
+
+
+def allow_many_descriptors() -> None:
+    """Raise macOS's default limit of 256 descriptors, which one load of many clients exceeds."""
+    if sys.platform == "darwin":
+        import resource
+
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        wanted = _MACOS_OPEN_MAX if hard == resource.RLIM_INFINITY else min(hard, _MACOS_OPEN_MAX)
+        if 0 <= soft < wanted:
+            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
