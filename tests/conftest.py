@@ -7,11 +7,13 @@ import signal
 import sys
 import warnings
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
 
-from support import host_overload
+from planc_vocabulary.platform_support import host_system
+from support import host_overload, portable_tests
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -59,12 +61,18 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(host_overload)
 
 
+def pytest_ignore_collect(collection_path: Path) -> bool | None:
+    return portable_tests.is_left_out(collection_path) or None
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Assign the tiers before `-m` selects by them, and try fewer examples if they are fixed."""
     for item in items:
         if not any(map(item.get_closest_marker, ("process", "system"))):
             item.add_marker(pytest.mark.unit)
+        if (only := item.get_closest_marker("only_on")) and host_system() not in only.args:
+            item.add_marker(pytest.mark.skip(f"it needs {' or '.join(only.args)}"))
     tests = {getattr(item, "function", None) for item in items} if SAME else set()
     for test in tests:
         if own := getattr(test, _SETTINGS, None):

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from planc.diagnostics import nearest
 from planc_vocabulary import bundled_libraries
+from planc_vocabulary.system_calls.paths import is_spelled_as_stored, leaves_folder, relative_path
 
 _DRIVE = re.compile(r"[A-Za-z]:|\\\\|~")
 
@@ -97,18 +98,18 @@ def _real_path(root: Path, candidate: str) -> str | PathError | None:
     """Return the real path of a candidate file, or None if there is no such file."""
     try:
         path = root / candidate
-        if not path.is_file():
+        if not (path.is_file() and is_spelled_as_stored(root, candidate)):
             return None
-        real = os.path.relpath(os.path.realpath(path), os.path.realpath(root))
+        real = relative_path(os.path.realpath(path), os.path.realpath(root))
     except (OSError, ValueError):
         return None
-    if real.startswith(".."):
+    if leaves_folder(real):
         return PathError(
             "link-outside-project",
             f"`{candidate}` is a symbolic link to a file outside the project",
             "copy the file into the project",
         )
-    return Path(real).as_posix()
+    return real
 
 
 def _suggestion(root: Path, tried: list[str]) -> str:

@@ -5,6 +5,7 @@ options.
 from __future__ import annotations
 
 import os
+import posixpath
 
 from planc import model as m
 from planc.analysis.node_file_resolver import directory
@@ -78,7 +79,7 @@ def _require_dockerfile(body: SettingsBlock, node: n.Expr, folder: str, name: st
     modules = body.resolver.modules
     if modules is None or node.span.path not in modules.project.files:
         return
-    paths = [os.path.normpath(os.path.join(folder, each)) for each in (name, name.lower())]
+    paths = [posixpath.normpath(posixpath.join(folder, each)) for each in (name, name.lower())]
     if not any(os.path.isfile(modules.project.root / path) for path in paths):
         body.problems.report(
             "missing-file",

@@ -15,6 +15,7 @@ from planc.diagnostics import Diagnostic, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.compose import is_compose_file
+from planc_vocabulary.system_calls.paths import leaves_folder, relative_path
 
 if TYPE_CHECKING:
     from planc_vocabulary.compose.problems import Location
@@ -46,8 +47,8 @@ class UsedStack:
 
     def relative(self, path: str) -> str | None:
         """Return a path relative to the project root, or None if it is outside."""
-        inner = os.path.relpath(path, self.root)
-        return None if inner.partition("/")[0] == ".." else inner
+        inner = relative_path(path, self.root)
+        return None if leaves_folder(inner) else inner
 
     def span(self, location: Location | None) -> Span:
         if location is None or (path := self.relative(location.path)) is None:
@@ -76,8 +77,8 @@ def load_used_stack(
     def read_inside(path: str) -> bytes | None:
         # Plans are compiled on hosts that do not trust their authors.
         inner = used.relative(path)
-        real = os.path.relpath(os.path.realpath(path), os.path.realpath(root))
-        if inner is None or real.partition("/")[0] == "..":
+        real = relative_path(os.path.realpath(path), os.path.realpath(root))
+        if inner is None or leaves_folder(real):
             raise PermissionError("is outside the project")
         used.tried.add(inner)
         return read(inner) if os.path.isfile(path) else None

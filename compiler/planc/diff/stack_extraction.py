@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import posixpath
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -14,6 +13,7 @@ from planc.syntax.traversal import walk
 from planc_vocabulary.compose.host_access import KINDS
 from planc_vocabulary.compose.inputs import service_inputs
 from planc_vocabulary.compose.loader import Selection, load_stack
+from planc_vocabulary.system_calls.paths import leaves_folder, relative_path
 
 Fetch = Callable[[str], bytes | None]
 """Copies a file of the commit into the folder, and returns its content."""
@@ -23,8 +23,8 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
     """Fetch the Compose files that plans use, and return the paths that their services read."""
 
     def inside(path: str) -> str | None:
-        inner = os.path.relpath(path, folder)
-        return None if inner.partition("/")[0] == ".." else inner
+        inner = relative_path(path, folder)
+        return None if leaves_folder(inner) else inner
 
     def read(path: str) -> bytes | None:
         return None if (inner := inside(path)) is None else fetch(inner)

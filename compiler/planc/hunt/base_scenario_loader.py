@@ -58,6 +58,7 @@ from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
+from planc_vocabulary.system_calls.paths import relative_path
 
 _DEFAULT_LOAD_SECONDS = 10.0
 """The duration of a load whose own duration is not a literal."""
@@ -94,7 +95,7 @@ def load_base_scenarios(
     unused = {} if unused is None else unused
     root = project.root.absolute()
     build = Build(Inputs(str(root)), None, project.config)
-    others = (os.path.relpath(path.absolute(), root) for path in _plan_files(project))
+    others = (relative_path(path.absolute(), root) for path in _plan_files(project))
     paths = dict.fromkeys([*plans, *(path.replace(os.sep, "/") for path in others)])
     models = {path: model for path in paths if (model := build.model(path)) is not None}
     trees = {path: build.project.load(path).tree for path in models}

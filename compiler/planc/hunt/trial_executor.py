@@ -4,7 +4,6 @@ on this host.
 
 from __future__ import annotations
 
-import os
 import posixpath
 import shutil
 import threading
@@ -42,6 +41,7 @@ from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.system_calls.paths import relative_path
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
@@ -230,7 +230,7 @@ def compile_plan(project: Project, plan: PlanFile, module: Path) -> str:
     if model is None:
         errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
         raise InvalidTrialError(errors[0].message if errors else "the file is not a plan")
-    return emit(model, partial(build.place, os.path.relpath(module, root))).text
+    return emit(model, partial(build.place, relative_path(module, root))).text
 
 
 @contextmanager

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
 
 from planc.errors import UsageError
@@ -16,6 +15,7 @@ from planc.impact.plan_fingerprints import (
 )
 from planc.pipeline import Result
 from planc.project.project import Project
+from planc_vocabulary.system_calls.paths import relative_path
 
 
 class EditTracker:
@@ -58,7 +58,7 @@ class EditTracker:
     def _read_stamps(self) -> Stamps:
         root = self._project.root
         try:
-            plans = {os.path.relpath(path, root) for path in self._project.files(self._paths)}
+            plans = {relative_path(path, root) for path in self._project.files(self._paths)}
         except UsageError:
             # All plans are missing. They may reappear, for example while an editor replaces a file.
             plans = set()

@@ -12,6 +12,7 @@ from planc.diagnostics import Diagnostic
 from planc.pipeline.generated_module_writer import Drift, generated_from
 from planc.pipeline.project_diagnostics import code_of, not_generated, whole_file
 from planc.pipeline.result import Result
+from planc_vocabulary.system_calls.paths import relative_path
 
 
 def drift_diagnostics(result: Result, drifts: Iterable[Drift]) -> list[Diagnostic]:
@@ -53,5 +54,5 @@ def _command(result: Result, plan: str = "") -> str:
     root = os.path.abspath(result.root)
     if not plan and os.path.commonpath([cwd, root]) == root:
         return "planc compile"
-    path = os.path.relpath(os.path.join(root, plan or result.config.plans), cwd)
-    return f"planc compile {quote(path.replace(os.sep, '/'))}"
+    path = relative_path(os.path.join(root, plan or result.config.plans), cwd)
+    return f"planc compile {quote(path)}"

@@ -10,6 +10,7 @@ import os
 
 from planc_vocabulary import bundled_libraries
 from planc_vocabulary.module_header import generated_from as generated_from
+from planc_vocabulary.system_calls.paths import relative_path
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -50,8 +51,8 @@ def output_path(config: Config, plan: str, *, library: bool = False) -> str:
     """Return a module's path, such as generated/consensus/test_first.py (first.py for a
     library).
     """
-    relative_path = plan.removeprefix(config.plans + "/")
-    folder, _, name = relative_path.rpartition("/")
+    inner = plan.removeprefix(config.plans + "/")
+    folder, _, name = inner.rpartition("/")
     if bundled_libraries.is_bundled(plan):
         folder = _BUNDLED_MODULES
     # pytest would read brackets and `::` in a path as a test selector.
@@ -111,7 +112,7 @@ def _orphans(result: Result) -> Iterator[Drift]:
     for parent, folders, files in os.walk(os.path.join(root, config.generated)):
         folders[:] = [name for name in folders if not name.startswith((".", "__"))]
         for name in files:
-            path = os.path.relpath(os.path.join(parent, name), root).replace(os.sep, "/")
+            path = relative_path(os.path.join(parent, name), root)
             plan = generated_from(os.path.join(parent, name)) if name.endswith(".py") else None
             if plan is None or path in taken:
                 continue

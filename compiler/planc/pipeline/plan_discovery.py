@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 
+from planc_vocabulary.system_calls.paths import leaves_folder, relative_path
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -34,11 +36,11 @@ def find_plans(
     for argument in paths:
         path = os.path.abspath(argument)
         for file in plans_below(path) if os.path.isdir(path) else (path,):
-            relative_path = os.path.relpath(file, root).replace(os.sep, "/")
-            if relative_path.startswith("../") or os.path.isabs(relative_path):
+            inner = relative_path(file, root)
+            if leaves_folder(inner):
                 errors.append(_outside(os.fspath(argument)))
             else:
-                found.add(relative_path)
+                found.add(inner)
     return sorted(found), errors
 
 

@@ -4,13 +4,13 @@ the generated test modules.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, suggestion
+from planc_vocabulary.system_calls.paths import leaves_folder, relative_path
 
 if TYPE_CHECKING:
     from planc.config import Config
@@ -125,7 +125,7 @@ class Project:
 
         if paths:
             return plan_files(paths)
-        return plan_files([os.path.relpath(self.root / self.config.plans)])
+        return plan_files([relative_path(self.root / self.config.plans)])
 
     def reports(self, wanted: Path | None) -> Path:
         """Return the absolute path of the report directory."""
@@ -153,9 +153,9 @@ class Project:
         from planc.pipeline.diff_snapshots import snapshot
 
         root = self.root.absolute()
-        files = [os.path.relpath(path.absolute(), root).replace(os.sep, "/")
+        files = [relative_path(path.absolute(), root)
                  for path in self.files(paths)]  # fmt: skip
-        outside = [path for path in files if path.startswith("../")]
+        outside = [path for path in files if leaves_folder(path)]
         if outside:
             raise UsageError(f"`{outside[0]}` is outside the project", "name plans of this project")
         return snapshot(str(root), files)
@@ -215,5 +215,5 @@ def _system(services: Mapping[str, Sequence[str]]) -> str:
 
 def key_of(path: str) -> str:
     """Return a plan's key, which is its path without the first folder and the suffix."""
-    relative_path = path.partition("/")[2] or path
-    return relative_path.removesuffix(".plan")
+    inner = path.partition("/")[2] or path
+    return inner.removesuffix(".plan")

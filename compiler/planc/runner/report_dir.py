@@ -4,7 +4,6 @@ and scratch files.
 
 from __future__ import annotations
 
-import os
 import shutil
 import tempfile
 from collections.abc import Iterator
@@ -18,6 +17,7 @@ from planc_runtime.session_request import SessionRequest
 from planc_vocabulary.output_folders import SCRATCH_MARKER
 from planc_vocabulary.report_dir_lock import ReportDir
 from planc_vocabulary.system_calls import locks
+from planc_vocabulary.system_calls.paths import relative_path
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"
@@ -89,10 +89,7 @@ def scratch_dir(reports: Path, prefix: str) -> Iterator[Path]:
 
 def display_path(path: Path) -> str:
     """Return the relative or the absolute form of a path, whichever is shorter."""
-    try:
-        relative = os.path.relpath(path)
-    except ValueError:  # It is on another drive of Windows.
-        return str(path)
+    relative = relative_path(path)
     return relative if len(relative) < len(str(path)) else str(path)
 
 

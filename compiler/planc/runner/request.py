@@ -10,6 +10,7 @@ from pathlib import Path
 from planc.config import load_config
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary import run_budget
+from planc_vocabulary.system_calls.paths import relative_path
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,5 +57,5 @@ class RunRequest(SessionRequest):
         if load_config(self.root).pytest == "isolated":
             options += ["-c", os.devnull, "--rootdir=.", "--noconftest"]
         # The paths are relative, because pytest may read a part of the root's path as a test name.
-        modules = [os.path.relpath(module, self.root) for module in self.modules]
+        modules = [relative_path(module, self.root) for module in self.modules]
         return [*options, *modules, *self.pytest_args]

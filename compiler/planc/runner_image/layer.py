@@ -46,7 +46,7 @@ class Layer:
             folders[:] = [name for name in folders if name not in omitted]
             for source in (Path(parent, name) for name in files if name not in omitted):
                 if source.is_file():
-                    self.add(f"{path}/{source.relative_to(folder)}", source)
+                    self.add(f"{path}/{source.relative_to(folder).as_posix()}", source)
 
     def archive(self, cache: Path) -> Path:
         """Return the tar archive, whose name ends with its SHA-256 digest."""

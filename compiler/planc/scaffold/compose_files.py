@@ -19,6 +19,7 @@ from planc_vocabulary.compose.file_selection import (
 )
 from planc_vocabulary.compose.loader import read_file
 from planc_vocabulary.compose.stack import plan_name
+from planc_vocabulary.system_calls.paths import relative_path
 
 _SERVICES = re.compile(rb"^(\xef\xbb\xbf)?services:", re.MULTILINE)
 _PROGRAM = re.compile(rb"\b(image|build):")
@@ -74,7 +75,7 @@ def _has_services(path: Path) -> bool:
 
 
 def _inside(root: str, paths: Sequence[str], source: str) -> list[str]:
-    files = [os.path.relpath(path, root) for path in paths]
+    files = [relative_path(path, root) for path in paths]
     for path, name in zip(paths, files, strict=True):
         if not os.path.isfile(path):
             raise UsageError(f"there is no file `{name}`", f"correct the path in {source}")

@@ -21,6 +21,7 @@ from planc.source import SourceFile
 from planc_vocabulary.compose.host_access import KINDS, allowed_access, refused_accesses
 from planc_vocabulary.compose.loader import Selection, load_stack, read_file
 from planc_vocabulary.compose.stack import Stack, plan_name
+from planc_vocabulary.system_calls.paths import relative_path
 
 _PLAN = "stack.plan"
 _CONFIG = """\
@@ -83,7 +84,7 @@ def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
     project = StackProject(config, f"{config.plans}/{_PLAN}")
     named = [compose_file, *more]
     stack = load_stack(str(root), named, allowed=KINDS)
-    project.compose_files = [os.path.relpath(each, root) for each in stack.files]
+    project.compose_files = [relative_path(each, root) for each in stack.files]
     left_out = {} if stack.errors else _left_out(root, stack)
     project.use = use_statement(named, list(left_out))
     if left_out:

@@ -22,6 +22,7 @@ from planc.scaffold.stack_plan import StackNames
 from planc.scaffold.survey.stack_survey import SurveyOrder, conclude, survey
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES, port_of_image
 from planc_vocabulary.compose.stack import Stack, StackService
+from planc_vocabulary.system_calls.paths import relative_path
 
 _TIMEOUT = "30min"
 """The survey bounds its own time for each entry point."""
@@ -45,7 +46,7 @@ def observe(
         build = Build(EditedInputs(str(root), {path: text}), None, config)
         if (model := build.model(path)) is None:
             raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
-        placed = partial(build.place, os.path.relpath(module, root))
+        placed = partial(build.place, relative_path(module, root))
         module.write_text(emit(model, placed).text, encoding="utf-8")
         request = RunRequest(
             root=root,

@@ -15,6 +15,7 @@ from planc_vocabulary.compose.long_form import REMOTE, LongForm, as_list
 from planc_vocabulary.compose.merging import merge, settle
 from planc_vocabulary.compose.problems import ComposeError, Location, Problem
 from planc_vocabulary.compose.yaml_tree import MAX_NODES, Node, parse
+from planc_vocabulary.system_calls.paths import relative_path
 
 MAX_BYTES = 2 * 2**20
 MAX_FILES = 200
@@ -72,7 +73,7 @@ class Documents:
             self.problems.append(error.problem)
 
     def shown(self, path: str) -> str:
-        return os.path.relpath(path, self.root)
+        return relative_path(path, self.root)
 
     # --- files ------------------------------------------------------------------------------------
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
-import os
 from typing import NamedTuple
 
 from planc_vocabulary.compose.long_form import REMOTE
 from planc_vocabulary.compose.ports import dockerfile_of
 from planc_vocabulary.compose.stack import Stack, StackService
 from planc_vocabulary.compose.validation import references
+from planc_vocabulary.system_calls.paths import relative_path
 
 
 class Input(NamedTuple):
@@ -35,7 +35,7 @@ def service_inputs(stack: Stack, service: StackService) -> list[Input]:
             found.append(Input(section[:-1], path, section))
     build = settings.get("build", {})
     if dockerfile := dockerfile_of(service):
-        inner = os.path.relpath(dockerfile, build["context"])
+        inner = relative_path(dockerfile, build["context"])
         found.append(Input("build context", build["context"], "build", inner))
         found.append(Input("Dockerfile", dockerfile, "build"))
     others = (

@@ -14,9 +14,6 @@ from typing import Any
 
 _real: Any = SimpleNamespace(**vars(os))
 
-IGNORES_LETTER_CASE = sys.platform != "linux"
-"""Whether the usual file system of this host ignores letter case."""
-
 if sys.platform == "linux":
     SYNC_COMMANDS: tuple[int, ...] = ()
     """The commands of `fcntl` that make a file durable."""

@@ -14,7 +14,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
 from planc_runtime.results.file_names import file_name
-from planc_vocabulary.system_calls.descriptors import IGNORES_LETTER_CASE
+from planc_vocabulary.system_calls.paths import IGNORES_LETTER_CASE
 
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"

@@ -29,7 +29,7 @@ def read_covered_lines(compiled: Compiled, request: RunRequest) -> CoveredLines:
         for name, hit in read_executed_lines(request.reports / plan.key).items():
             path = (root / name).resolve()
             if path.is_relative_to(root) and not _is_test_code(path):
-                covered[plan.key][str(path.relative_to(root))] = hit
+                covered[plan.key][path.relative_to(root).as_posix()] = hit
     return covered
 
 

@@ -21,7 +21,8 @@ from planc_runtime.backends.sim.real_filesystem import key_of, real, resolved, s
 from planc_runtime.backends.sim.serialized_buffers import serialized
 from planc_runtime.backends.sim.unsupported import raise_unsupported
 from planc_vocabulary.io_steps import Verb
-from planc_vocabulary.system_calls.descriptors import IGNORES_LETTER_CASE, is_nameless
+from planc_vocabulary.system_calls.descriptors import is_nameless
+from planc_vocabulary.system_calls.paths import IGNORES_LETTER_CASE
 
 WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC

@@ -1,0 +1,39 @@
+"""Paths that are written the same way on every system."""
+
+from __future__ import annotations
+
+import os
+import sys
+
+IGNORES_LETTER_CASE = sys.platform != "linux"
+"""Whether the usual file system of this host ignores letter case."""
+
+
+def relative_path(path: str | os.PathLike[str], start: str | os.PathLike[str] = ".") -> str:
+    """Return `os.path.relpath` with forward slashes, or the absolute path on another drive."""
+    try:
+        found = os.path.relpath(path, start)
+    except ValueError:
+        if not os.fspath(path):
+            raise
+        found = os.path.abspath(path)
+    return found.replace(os.sep, "/")
+
+
+def leaves_folder(relative: str) -> bool:
+    """Return whether a result of `relative_path` is outside its start."""
+    return relative.partition("/")[0] == ".." or os.path.isabs(relative)
+
+
+def is_spelled_as_stored(root: os.PathLike[str], relative: str) -> bool:
+    """Return whether Linux would also find an existing file by this path. Raises OSError."""
+    if not IGNORES_LETTER_CASE:
+        return True
+    from unicodedata import normalize
+
+    folder = os.fspath(root)
+    for name in relative.split("/"):
+        if normalize("NFC", name) not in (normalize("NFC", each) for each in os.listdir(folder)):
+            return False
+        folder = os.path.join(folder, name)
+    return True

@@ -1,0 +1,31 @@
+"""The tests that run on macOS and Windows, real or emulated. The others are not collected there."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from planc_vocabulary.platform_support import LINUX, MACOS, WINDOWS, host_system
+
+_TESTS = Path(__file__).resolve().parents[1]
+_EVERYWHERE = (
+    *("analysis", "config", "diagnostics", "emit", "format", "golden", "lint", "model", "pipeline"),
+    *("project", "show", "source", "syntax", "vocabulary", "platforms", "lsp", "diff"),
+    *("runtime/checkers", "runtime/history", "runtime/plan", "runtime/results"),
+)
+_FOLDERS = {
+    WINDOWS: _EVERYWHERE,
+    MACOS: (
+        *_EVERYWHERE,
+        *("cli", "controls", "external", "gates", "hunt", "impact", "mutation", "runner"),
+        *("runtime/backends/sim", "runtime/clients", "runtime/engine", "runtime/faults"),
+        *("runtime/pytest_plugin", "runtime/report", "runtime/workloads"),
+    ),
+}
+
+
+def is_left_out(path: Path) -> bool:
+    """Return whether this system leaves a file or folder of tests/ out."""
+    if host_system() == LINUX or not path.is_relative_to(_TESTS):
+        return False
+    folders = [_TESTS / each for each in _FOLDERS[host_system()]]
+    return not any(path.is_relative_to(each) or each.is_relative_to(path) for each in folders)
