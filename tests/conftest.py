@@ -71,6 +71,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if not any(map(item.get_closest_marker, ("process", "system"))):
             item.add_marker(pytest.mark.unit)
+        if portable_tests.needs_linux(item.nodeid):
+            item.add_marker(pytest.mark.only_on("Linux"))
         if (only := item.get_closest_marker("only_on")) and host_system() not in only.args:
             item.add_marker(pytest.mark.skip(f"it needs {' or '.join(only.args)}"))
     tests = {getattr(item, "function", None) for item in items} if SAME else set()

@@ -101,8 +101,6 @@ def free_port() -> int:
 
 @pytest.fixture
 def empty_project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Project]:
-    if sys.platform != "linux":
-        pytest.skip("the backend needs Linux")
     monkeypatch.chdir(tmp_path)
     (tmp_path / "plans").mkdir()
     (tmp_path / "planc.yaml").write_text("plans: plans\n")

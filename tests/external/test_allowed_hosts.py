@@ -58,7 +58,7 @@ def was_reached(sockets: tuple[socket.socket, ...]) -> bool:
         'python "user:follow"("{url(n1)}/redirect/OTHER")',
         pytest.param(
             f'exec "{sys.executable} -S plans/user.py http://OTHER/" on n1',
-            marks=pytest.mark.nightly,
+            marks=[pytest.mark.nightly, pytest.mark.only_on("Linux")],
         ),
         pytest.param(f'python "user:datagram"("{UNNAMED}", UDP)', marks=pytest.mark.nightly),
     ],

@@ -22,6 +22,23 @@ _FOLDERS = {
     ),
 }
 
+_NEED_LINUX = (
+    # The programs of these tests use calls that only Linux has.
+    "test_blocking_sockets.py::test_calls_and_polls_answer_as_on_linux",
+    "test_blocking_sockets.py::test_patched_functions_can_be_stored",
+    "-epoll]",
+    "[through descriptors]",
+    "syncfs",
+    "[O_TMPFILE]",
+    "test_nodes.py::test_many_kills_leave_no_descriptors_behind",
+    "test_epoll_transport.py",
+)
+"""Parts of the ids of single tests in the portable folders."""
+
+
+def needs_linux(test: str) -> bool:
+    return any(part in test for part in _NEED_LINUX)
+
 
 def is_left_out(path: Path) -> bool:
     """Return whether this system leaves a file or folder of tests/ out."""

@@ -14,6 +14,12 @@ from typing import Any
 
 _real: Any = SimpleNamespace(**vars(os))
 
+
+def address_family(sockaddr: bytes) -> int:
+    """Return the family, which fills two bytes on Linux and follows a length on macOS."""
+    return sockaddr[1] or sockaddr[0]
+
+
 if sys.platform == "linux":
     SYNC_COMMANDS: tuple[int, ...] = ()
     """The commands of `fcntl` that make a file durable."""
@@ -40,9 +46,6 @@ if sys.platform == "linux":
     def is_nameless(flags: int) -> bool:
         """Return whether the flags of open(2) create a file without a name."""
         return flags & os.O_TMPFILE == os.O_TMPFILE
-
-    def address_family(sockaddr: bytes) -> int:
-        return int.from_bytes(sockaddr[:2], sys.byteorder)
 
     def descriptor_of_parent(number: str) -> str | None:
         """Return a path that opens a descriptor of the parent process, if the system has one."""
@@ -106,10 +109,6 @@ else:
 
     def is_nameless(flags: int) -> bool:
         return False
-
-    def address_family(sockaddr: bytes) -> int:
-        """BSD addresses begin with their length."""
-        return sockaddr[1]
 
     def descriptor_of_parent(number: str) -> str | None:
         return None
