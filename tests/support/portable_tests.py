@@ -21,7 +21,7 @@ _FOLDERS = {
         *("runtime/pytest_plugin", "runtime/report", "runtime/workloads"),
     ),
 }
-
+_LINUX_FILES = ("test_epoll_transport.py", "test_node_commands.py", "test_network_isolation.py")
 _NEED_LINUX = (
     # The programs of these tests use calls that only Linux has.
     "test_blocking_sockets.py::test_calls_and_polls_answer_as_on_linux",
@@ -31,7 +31,6 @@ _NEED_LINUX = (
     "syncfs",
     "[O_TMPFILE]",
     "test_nodes.py::test_many_kills_leave_no_descriptors_behind",
-    "test_epoll_transport.py",
 )
 """Parts of the ids of single tests in the portable folders."""
 
@@ -44,5 +43,7 @@ def is_left_out(path: Path) -> bool:
     """Return whether this system leaves a file or folder of tests/ out."""
     if host_system() == LINUX or not path.is_relative_to(_TESTS):
         return False
+    if path.name in _LINUX_FILES:
+        return True
     folders = [_TESTS / each for each in _FOLDERS[host_system()]]
     return not any(path.is_relative_to(each) or each.is_relative_to(path) for each in folders)

@@ -238,8 +238,8 @@ class Disk:
             if named and key_of(named) == key_of(found) and (entry := self._entry(path)):
                 self._entries.sync_file(file, entry)
 
-    def sync_folder(self, number: int) -> None:
-        if (folder := self._folder(number)) is not None:
+    def sync_folder(self, source: str | int) -> None:
+        if (folder := self._folder(source)) is not None:
             self._entries.sync_folder(folder)
 
     def sync_all(self) -> None:

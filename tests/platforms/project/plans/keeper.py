@@ -65,12 +65,11 @@ async def main(node):
                 sync(log)
         if verb == "TELL":
             return repr([await errors(node), await asyncio.to_thread(ready_sockets), draw])
-        found = values.get(key, "none")
-        return json.dumps(found) if key == "told" else found
+        return values.get(key, "none")
 
     async def serve(reader, writer):
         while line := await reader.readline():
-            writer.write(f"{await answer(*line.decode().strip().split(maxsplit=2))}\n".encode())
+            writer.write(f"{await answer(*line.decode().split())}\n".encode())
 
     server = await asyncio.start_server(serve, node.address, node.ports["tcp"])
     await server.serve_forever()
