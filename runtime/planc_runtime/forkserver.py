@@ -50,6 +50,7 @@ PRELOADED = (
     "planc_runtime.report",
     "planc_runtime.results.merge",
 )
+_DEPENDENCY_PLUGINS = ("xdist.plugin", "xdist.looponfail", "xdist.newhooks")
 _FIRST_SPARE = 64
 """The first number for temporary copies of descriptors while they are renumbered."""
 
@@ -152,11 +153,25 @@ def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
     for name in PRELOADED:
         importlib.import_module(name)
+    _preload_pytest_plugins()
     compile_templates()
     build_validators()
     # Installing the simulator's patches once imports the modules that it patches.
     with install():
         CODE_CACHE.share()
+
+
+def _preload_pytest_plugins() -> None:
+    """Import the plug-ins of pytest and of planc's dependencies, which every session loads."""
+    built_in = getattr(sys.modules["_pytest.config"], "default_plugins", ())
+    for name in (*(f"_pytest.{each}" for each in built_in), *_DEPENDENCY_PLUGINS):
+        with contextlib.suppress(ImportError):
+            importlib.import_module(name)
+
+
+def pytest_unconfigure() -> None:
+    """Hide all objects from pytest's last collections, which would copy every page of the fork."""
+    gc.freeze()
 
 
 def preload_node_packages() -> None:
@@ -183,8 +198,10 @@ def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
     # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
+    gc.disable()  # Imports create many objects and little garbage.
     prepare()
     gc.freeze()
+    gc.enable()
     arguments = ForkServer(requests).serve()
     if arguments is not None:
         import pytest
@@ -192,9 +209,9 @@ def main() -> None:
         request = _session_request(arguments)
         if request.direct:
             run_direct(request, Path(arguments[-1]))
-        gc.unfreeze()
         sys.argv[:] = ["pytest", *arguments]
-        sys.exit(pytest.console_main())
+        pytest.hookimpl(tryfirst=True)(pytest_unconfigure)
+        sys.exit(pytest.main(plugins=[sys.modules[__name__]]))
 
 
 if __name__ == "__main__":

@@ -86,8 +86,8 @@ def _tune_startup(verb: str) -> None:
     # The language server must respond without long pauses.
     if verb != "lsp":
         startup_tuning.postpone_collections()
-    # Checking an unchanged plan never imports `dataclasses`.
-    if verb in VERBS and verb != "check":
+    # Checking an unchanged plan that is named never imports `dataclasses`.
+    if verb in VERBS and not (verb == "check" and sys.argv[-1].endswith(".plan")):
         startup_tuning.defer_dataclass_methods()
 
 

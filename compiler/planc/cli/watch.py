@@ -15,7 +15,7 @@ from planc.runner.result import RunProgress, RunResult
 from planc.runner.selection import ScenarioFilter
 from planc_runtime.results.progress_messages import ScenarioResult
 
-POLL_INTERVAL = 0.1
+POLL_INTERVAL = 0.05
 """Seconds between two checks of the files."""
 
 RunScenarios = Callable[[Compiled, ScenarioFilter, "Watch"], bool]

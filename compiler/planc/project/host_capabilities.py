@@ -11,18 +11,19 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import subprocess
 import sys
 from collections.abc import Collection
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.pipeline.project_diagnostics import HostCapabilities as Here
 from planc_vocabulary.network_mode_variable import VARIABLES
 from planc_vocabulary.platform_support import remedy, unsupported_reason
 from planc_vocabulary.system_calls.processes import user_id
+
+if TYPE_CHECKING:
+    from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
@@ -55,6 +56,8 @@ class HostCapabilities:
         found = probe_result["backends"].get(backend)
         if found is None:
             return None
+        from planc.pipeline.project_diagnostics import HostCapabilities as Here
+
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
 
     def _read_cache(self) -> dict[str, Any] | None:
@@ -67,6 +70,8 @@ class HostCapabilities:
             return None
 
     def _probe(self) -> dict[str, Any]:
+        import subprocess
+
         command = [sys.executable, "-m", MODULE, "--format", "json"]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
         if process.returncode not in _OK_STATUSES:

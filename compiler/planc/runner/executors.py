@@ -5,6 +5,7 @@ and their common interface.
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from pathlib import Path
 from typing import Protocol, Self
 
@@ -27,8 +28,11 @@ class Executor(Protocol):
 class SubprocessExecutor:
     """Runs each request in a new pytest process. Several threads may call `run` at once."""
 
-    def __init__(self, terminal: Terminal | None = None) -> None:
+    def __init__(
+        self, terminal: Terminal | None = None, meanwhile: Callable[[], None] = lambda: None
+    ) -> None:
         self._terminal = terminal
+        self._meanwhile = meanwhile
         self._fork_server: ForkServer | None = None
         self._sessions: set[PytestSession] = set()
         self._stopped = False
@@ -48,6 +52,7 @@ class SubprocessExecutor:
 
     def run(self, request: RunRequest, observer: RunObserver | None = None) -> RunResult:
         session = self.session(request, observer)
+        session.meanwhile = self._meanwhile
         self._sessions.add(session)
         try:
             self.check()

@@ -69,6 +69,8 @@ class PytestSession:
         self.observer = observer or SilentObserver()
         self.stops = 0
         """The number of calls of `stop`."""
+        self.meanwhile: Callable[[], None] = lambda: None
+        """Work for this process while the session starts."""
         self._fork_server = fork_server
         self._terminal = terminal
         self._process: Process | None = None
@@ -90,6 +92,7 @@ class PytestSession:
             write_end.close()
             if self.stops:
                 process.send_signal(signal.SIGINT)
+            self.meanwhile()
             terminal = self._terminal
             if terminal is not None:
                 stack.callback(terminal.take_back)

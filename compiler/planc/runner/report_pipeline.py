@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from contextlib import chdir, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.errors import UsageError
 from planc.runner.report_dir import as_usage_error
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import UnaffectedScenario
-from planc_runtime.report import Analysis, RunCoverage, analyze, render
 from planc_runtime.results import manifest
 from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
@@ -20,6 +20,25 @@ from planc_runtime.results.quality_gate_results import GateResults, write_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir_lock import ReportDir
+
+if TYPE_CHECKING:
+    from planc_runtime.report import Analysis, RunCoverage
+
+
+def preload() -> None:
+    """Load what only the end of a run needs. Call it while the scenarios run on another CPU."""
+    import rich.console
+    import rich.table  # noqa: F401
+
+    from planc_runtime.report.html import compile_templates
+
+    compile_templates()
+
+
+def _analyze(folder: Path) -> Analysis:
+    from planc_runtime.report import analyze
+
+    return analyze(folder)
 
 
 class RunReports:
@@ -59,7 +78,7 @@ class RunReports:
                 return
             if unaffected and result.outcomes:
                 manifest.record_unaffected(self.folder, map(_omitted, unaffected))
-            self._analysis = analyze(self.folder)
+            self._analysis = _analyze(self.folder)
             if result.progress.running or not result.progress.finished:
                 known = {outcome.folder for outcome in result.outcomes}
                 stored = _stored_results(self._analysis.summary, plans)
@@ -70,10 +89,12 @@ class RunReports:
         with self._in_project():
             manifest.record_not_started(self.folder, (), reason)
             manifest.record_unaffected(self.folder, map(_omitted, unaffected))
-            self._analysis = analyze(self.folder)
+            self._analysis = _analyze(self.folder)
 
     def render(self, gates: GateResults | None = None) -> None:
         """Store the gates, if there are any, and write the reports. Raises UsageError."""
+        from planc_runtime.report import render
+
         gates = gates if gates is not None and gates.gates else None
         with self._in_project(), explain_write_errors(self.folder):
             if gates is not None:
@@ -91,7 +112,7 @@ class RunReports:
         # Earlier reports would be mistaken for this run's. Without any, there is nothing to fix.
         if (self.folder / "index.html").is_file():
             manifest.record_not_started(self.folder, plans, reason)
-            self._analysis = analyze(self.folder)
+            self._analysis = _analyze(self.folder)
 
     def _merge(self, result: RunResult) -> None:
         before = self.folder

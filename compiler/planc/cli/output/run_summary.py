@@ -6,6 +6,7 @@ import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
@@ -16,9 +17,11 @@ from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
-from planc_runtime.report import RunCoverage
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
 from planc_vocabulary.text_sanitizer import sanitize
+
+if TYPE_CHECKING:
+    from planc_runtime.report import RunCoverage
 
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40

@@ -45,7 +45,7 @@ from planc.runner.phased_execution import check_phases, run_phases
 from planc.runner.pytest_node_id_parser import chosen_tests, without_tests
 from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import lock_or_side_dir
-from planc.runner.report_pipeline import RunReports, report_compile_errors
+from planc.runner.report_pipeline import RunReports, preload, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
@@ -278,7 +278,7 @@ class _Run:
             from planc.runner.dask_executor import DaskExecutor
 
             return _run_with_display(DaskExecutor(self.project, self.options.dask), request)
-        executor = SubprocessExecutor(_terminal(self.options))
+        executor = SubprocessExecutor(_terminal(self.options), preload)
         if phases := self.options.phases:
             return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
         return _run_with_display(executor, request)
