@@ -14,7 +14,6 @@ the exit status. The others are renumbered as the request specifies.
 
 from __future__ import annotations
 
-import array
 import contextlib
 import fcntl
 import gc
@@ -33,6 +32,7 @@ from planc_runtime.report.html import compile_templates
 from planc_runtime.results.json_record import build_validators
 from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
 from planc_runtime.single_scenario_runner import run_direct
+from planc_vocabulary.system_calls.messages import receive_with_descriptors
 
 PRELOADED = (
     "pytest",
@@ -50,10 +50,7 @@ PRELOADED = (
     "planc_runtime.report",
     "planc_runtime.results.merge",
 )
-_MAX_MESSAGE = 1 << 20
-"""The maximum size of a request, in bytes."""
-_MAX_DESCRIPTORS = 16
-"""The maximum number of descriptors of a request."""
+_DEPENDENCY_PLUGINS = ("xdist.plugin", "xdist.looponfail", "xdist.newhooks")
 _FIRST_SPARE = 64
 """The first number for temporary copies of descriptors while they are renumbered."""
 
@@ -93,7 +90,7 @@ class ForkServer:
                     os.read(wakeup_fd, 4096)
                     self._report_exits()
                     continue
-                data, descriptors = _receive(self._requests)
+                data, descriptors = receive_with_descriptors(self._requests)
                 if not data:
                     return None
                 request = ForkRequest.decode(data)
@@ -142,17 +139,6 @@ def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
     return list(request.arguments)
 
 
-def _receive(requests: socket.socket) -> tuple[bytes, list[int]]:
-    numbers = array.array("i")
-    data, extra, _, _ = requests.recvmsg(
-        _MAX_MESSAGE, socket.CMSG_SPACE(_MAX_DESCRIPTORS * numbers.itemsize)
-    )
-    for level, kind, content in extra:
-        if level == socket.SOL_SOCKET and kind == socket.SCM_RIGHTS:
-            numbers.frombytes(content[: len(content) - len(content) % numbers.itemsize])
-    return data, list(numbers)
-
-
 def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:
     """Renumber the descriptors, replacing whatever has those numbers now."""
     copies = [fcntl.fcntl(each, fcntl.F_DUPFD, _FIRST_SPARE) for each in descriptors]
@@ -167,11 +153,25 @@ def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
     for name in PRELOADED:
         importlib.import_module(name)
+    _preload_pytest_plugins()
     compile_templates()
     build_validators()
     # Installing the simulator's patches once imports the modules that it patches.
     with install():
         CODE_CACHE.share()
+
+
+def _preload_pytest_plugins() -> None:
+    """Import the plug-ins of pytest and of planc's dependencies, which every session loads."""
+    built_in = getattr(sys.modules["_pytest.config"], "default_plugins", ())
+    for name in (*(f"_pytest.{each}" for each in built_in), *_DEPENDENCY_PLUGINS):
+        with contextlib.suppress(ImportError):
+            importlib.import_module(name)
+
+
+def pytest_unconfigure() -> None:
+    """Hide all objects from pytest's last collections, which would copy every page of the fork."""
+    gc.freeze()
 
 
 def preload_node_packages() -> None:
@@ -198,8 +198,10 @@ def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
     # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
+    gc.disable()  # Imports create many objects and little garbage.
     prepare()
     gc.freeze()
+    gc.enable()
     arguments = ForkServer(requests).serve()
     if arguments is not None:
         import pytest
@@ -207,9 +209,9 @@ def main() -> None:
         request = _session_request(arguments)
         if request.direct:
             run_direct(request, Path(arguments[-1]))
-        gc.unfreeze()
         sys.argv[:] = ["pytest", *arguments]
-        sys.exit(pytest.console_main())
+        pytest.hookimpl(tryfirst=True)(pytest_unconfigure)
+        sys.exit(pytest.main(plugins=[sys.modules[__name__]]))
 
 
 if __name__ == "__main__":

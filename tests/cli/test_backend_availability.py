@@ -236,9 +236,7 @@ def test_a_missing_container_engine_is_reported_with_a_fix(
     assert "fix:" in done.out
 
 
-@pytest.mark.parametrize(
-    "words", ["doctor", "check --on local", "run --on local", "mutate --on docker"]
-)
+@pytest.mark.parametrize("words", ["check --on local", "run --on local", "mutate --on docker"])
 def test_other_systems_get_one_sentence_about_linux(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, words: str
 ) -> None:
@@ -246,5 +244,5 @@ def test_other_systems_get_one_sentence_about_linux(
     done = planc(*words.split())
     assert done.status == 2
     assert "` needs Linux for its namespaces" in done.err
-    assert "run it with `--on sim`" in done.err
+    assert "here with `--on sim`" in done.err
     assert not (project / "reports").exists()

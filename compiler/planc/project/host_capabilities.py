@@ -11,29 +11,33 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import subprocess
 import sys
 from collections.abc import Collection
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.pipeline.project_diagnostics import HostCapabilities as Here
 from planc_vocabulary.network_mode_variable import VARIABLES
-from planc_vocabulary.platform_support import REMEDY, unsupported_reason
+from planc_vocabulary.platform_support import remedy, unsupported_reason
+from planc_vocabulary.system_calls.processes import user_id
+
+if TYPE_CHECKING:
+    from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST")
 """The environment variables that affect the result."""
 _OK_STATUSES = (0, 1)
+PROBED = ("local", "docker")
+"""The backends whose capabilities depend on the host."""
 
 
 def require_backend(backend: str) -> None:
     """Raise UsageError if this operating system does not support the backend."""
     if reason := unsupported_reason(backend):
-        raise UsageError(reason, REMEDY)
+        raise UsageError(reason, remedy(backend))
 
 
 class HostCapabilities:
@@ -43,6 +47,8 @@ class HostCapabilities:
         self._cache_file = root / CACHE_FILE
 
     def here(self, backend: str, needed: Collection[str]) -> Here | None:
+        if backend not in PROBED:
+            return None
         require_backend(backend)
         probe_result = self._read_cache()
         if probe_result is None or not _provides(probe_result, backend, needed):
@@ -50,6 +56,8 @@ class HostCapabilities:
         found = probe_result["backends"].get(backend)
         if found is None:
             return None
+        from planc.pipeline.project_diagnostics import HostCapabilities as Here
+
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
 
     def _read_cache(self) -> dict[str, Any] | None:
@@ -62,6 +70,8 @@ class HostCapabilities:
             return None
 
     def _probe(self) -> dict[str, Any]:
+        import subprocess
+
         command = [sys.executable, "-m", MODULE, "--format", "json"]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
         if process.returncode not in _OK_STATUSES:
@@ -102,7 +112,7 @@ def _cache_key() -> list[str]:
         _read("/proc/sys/kernel/random/boot_id"),
         _link("/proc/self/ns/user"),
         _link("/proc/self/ns/net"),
-        str(os.getuid()),
+        str(user_id()),
         sys.executable,
         *(os.environ.get(name, "") for name in _SETTINGS),
     ]

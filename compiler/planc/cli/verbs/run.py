@@ -45,7 +45,7 @@ from planc.runner.phased_execution import check_phases, run_phases
 from planc.runner.pytest_node_id_parser import chosen_tests, without_tests
 from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import lock_or_side_dir
-from planc.runner.report_pipeline import RunReports, report_compile_errors
+from planc.runner.report_pipeline import RunReports, preload, report_compile_errors
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
@@ -57,6 +57,7 @@ from planc.runner.stack_backend import (
 )
 from planc.runner.stale_junit_cleanup import remove_stale_junit
 from planc_runtime.results.quality_gate_results import GateResults
+from planc_vocabulary.platform_support import with_backend
 from planc_vocabulary.report_dir_lock import ReportDir
 
 if TYPE_CHECKING:
@@ -229,7 +230,7 @@ class _Run:
         if not skipped:
             return status
         is_excluded = self.options.backend_chosen and self.options.on in WITHOUT_CONTAINERS
-        fix = "use `--on docker`" if is_excluded else "the reasons are above"
+        fix = f"use {with_backend('docker')}" if is_excluded else "the reasons are above"
         sys.stdout.flush()
         print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)
         is_accepted = is_excluded or config.unavailable_rate is not None
@@ -291,7 +292,7 @@ class _Run:
             from planc.runner.dask_executor import DaskExecutor
 
             return _run_with_display(DaskExecutor(self.project, self.options.dask), request)
-        executor = SubprocessExecutor(_terminal(self.options))
+        executor = SubprocessExecutor(_terminal(self.options), preload)
         if phases := self.options.phases:
             return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
         return _run_with_display(executor, request)

@@ -1,0 +1,49 @@
+"""The tests that run on macOS and Windows, real or emulated. The others are not collected there."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from planc_vocabulary.platform_support import LINUX, MACOS, WINDOWS, host_system
+
+_TESTS = Path(__file__).resolve().parents[1]
+_EVERYWHERE = (
+    *("analysis", "config", "diagnostics", "emit", "format", "golden", "lint", "model", "pipeline"),
+    *("project", "show", "source", "syntax", "vocabulary", "platforms", "lsp", "diff"),
+    *("runtime/checkers", "runtime/history", "runtime/plan", "runtime/results"),
+)
+_FOLDERS = {
+    WINDOWS: _EVERYWHERE,
+    MACOS: (
+        *_EVERYWHERE,
+        *("cli", "controls", "external", "gates", "hunt", "impact", "mutation", "runner"),
+        *("runtime/backends/sim", "runtime/clients", "runtime/engine", "runtime/faults"),
+        *("runtime/pytest_plugin", "runtime/report", "runtime/workloads"),
+    ),
+}
+_LINUX_FILES = ("test_epoll_transport.py", "test_node_commands.py", "test_network_isolation.py")
+_NEED_LINUX = (
+    # The programs of these tests use calls that only Linux has.
+    "test_blocking_sockets.py::test_calls_and_polls_answer_as_on_linux",
+    "test_blocking_sockets.py::test_patched_functions_can_be_stored",
+    "-epoll]",
+    "[through descriptors]",
+    "syncfs",
+    "[O_TMPFILE]",
+    "test_nodes.py::test_many_kills_leave_no_descriptors_behind",
+)
+"""Parts of the ids of single tests in the portable folders."""
+
+
+def needs_linux(test: str) -> bool:
+    return any(part in test for part in _NEED_LINUX)
+
+
+def is_left_out(path: Path) -> bool:
+    """Return whether this system leaves a file or folder of tests/ out."""
+    if host_system() == LINUX or not path.is_relative_to(_TESTS):
+        return False
+    if path.name in _LINUX_FILES:
+        return True
+    folders = [_TESTS / each for each in _FOLDERS[host_system()]]
+    return not any(path.is_relative_to(each) or each.is_relative_to(path) for each in folders)
