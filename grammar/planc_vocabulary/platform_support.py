@@ -30,6 +30,11 @@ def runs_natively(backend: str) -> bool:
     return backend not in BACKENDS or backend in _NATIVE.get(host_system(), ())
 
 
+def runs_in_container(backend: str) -> bool:
+    """Return whether planc runs the backend on a container engine, because this system cannot."""
+    return not runs_natively(backend) and backend != "kubernetes"
+
+
 def unsupported_reason(backend: str) -> str | None:
     """Return the reason why this operating system cannot run a backend itself, or None."""
     if runs_natively(backend):
@@ -49,6 +54,8 @@ def way_to_linux() -> str:
 
 def where(backend: str) -> str:
     """Return what advice to use a backend must add on this host, with a leading space."""
+    if runs_in_container(backend):
+        return " with a container engine"
     return "" if runs_natively(backend) else f" {way_to_linux()}"
 
 
@@ -63,5 +70,8 @@ ON_LOCAL, ON_DOCKER = (f"--on {backend}{where(backend)}" for backend in ("local"
 
 def remedy(backend: str) -> str:
     """Return the advice for a backend that this system cannot run itself."""
-    elsewhere = f"run it {way_to_linux()}"
+    way = (
+        "with `planc run` and a container engine" if runs_in_container(backend) else way_to_linux()
+    )
+    elsewhere = f"run it {way}"
     return f"{elsewhere}, or here with `--on sim`" if runs_natively("sim") else elsewhere

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.backends.docker import capabilities, engine_probe
+from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
@@ -91,8 +91,7 @@ def _docker_limits(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, A
     """
     if engine["carries"]:
         limits = {name: why for name, why in local["missing"].items() if _OF_KERNEL.search(why)}
-        if not engine["cpu_quota"]:
-            limits["throttle_cpu"] = capabilities.NO_QUOTA
+        limits = {**({} if engine["needs_runner"] else limits), **engine["limits"]}
         available = sorted({*local["abilities"], *local["missing"]} - set(limits))
         docker = {"rung": "docker", "abilities": available, "missing": limits, "remedies": []}
         return {"docker": docker} if limits else {}
@@ -115,7 +114,9 @@ def _sorted(missing: Mapping[str, str]) -> dict[str, str]:
 
 def _text(report: dict[str, Any]) -> str:
     """Format one line per backend."""
-    return as_text({"local": _local_status(report), "docker": _docker_status(report["docker"])})
+    return as_text(
+        {"local": _local_status(report), "docker": engine_probe.status(report["docker"])}
+    )
 
 
 def _local_status(report: dict[str, Any]) -> str:
@@ -128,15 +129,6 @@ def _local_status(report: dict[str, Any]) -> str:
     if reasons:
         status += f" ({'; '.join(reasons)})"
     return status + (f"; fix: {', or '.join(local['remedies'])}" if local["remedies"] else "")
-
-
-def _docker_status(engine: dict[str, Any]) -> str:
-    if not engine["carries"]:
-        return f"not available: {engine['missing']}; fix: {engine['remedy']}"
-    return (
-        f"available: Docker {engine['version']} at {engine['socket']}"
-        f" (storage {engine['storage']}, cgroups v{engine['cgroups']})"
-    )
 
 
 if __name__ == "__main__":

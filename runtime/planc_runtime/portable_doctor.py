@@ -12,12 +12,14 @@ from importlib.metadata import entry_points
 from importlib.util import find_spec
 
 from planc_runtime.backends.catalog import BUILT_IN, GROUP
+from planc_runtime.backends.docker import engine_probe
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import PlancError
 from planc_vocabulary.platform_support import (
     BACKENDS,
     LINUX,
     host_system,
+    runs_in_container,
     runs_natively,
     unsupported_reason,
     way_to_linux,
@@ -25,7 +27,8 @@ from planc_vocabulary.platform_support import (
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Return 1, which says that `local` cannot inject link faults on this host."""
+    """Return 1 if there is no container engine, without which `local` cannot inject link faults."""
+    engine = engine_probe.probe()
     report = {
         "system": host_system(),
         "kernel": platform.release(),
@@ -35,15 +38,21 @@ def main(arguments: list[str] | None = None) -> int:
                 "rung": name,
                 "abilities": [],
                 "missing": {"restart": unsupported_reason(name)},
-                "remedies": [f"run planc {way_to_linux()}"],
+                "remedies": [
+                    engine["remedy"] if runs_in_container(name) else f"run planc {way_to_linux()}"
+                ],
             }
             for name in BACKENDS
-            if not runs_natively(name)
+            if not runs_natively(name) and not (runs_in_container(name) and engine["carries"])
         },
+        "docker": engine,
     }
     is_json = parser().parse_args(arguments).format == "json"
-    print_report(json.dumps(report, indent=2) if is_json else as_text({}))
-    return 1
+    lines = {
+        name: engine_probe.status(engine, name) for name in BACKENDS if runs_in_container(name)
+    }
+    print_report(json.dumps(report, indent=2) if is_json else as_text(lines))
+    return 0 if engine["carries"] else 1
 
 
 def as_text(probed: Mapping[str, str]) -> str:

@@ -236,11 +236,13 @@ def test_a_missing_container_engine_is_reported_with_a_fix(
     assert "fix:" in done.out
 
 
-@pytest.mark.parametrize("words", ["check --on local", "run --on local", "mutate --on docker"])
-def test_other_systems_get_one_sentence_about_linux(
+@pytest.mark.parametrize("words", ["run --on local", "mutate --on docker"])
+def test_other_systems_without_an_engine_get_one_sentence_about_linux(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, words: str
 ) -> None:
+    pytest.importorskip("docker")  # Its imports fail once the platform is changed.
     monkeypatch.setattr("sys.platform", "darwin")
+    monkeypatch.setenv("DOCKER_HOST", f"unix://{project}/none.sock")
     done = planc(*words.split())
     assert done.status == 2
     assert "` needs Linux for its namespaces" in done.err

@@ -13,7 +13,7 @@ from planc.cli.main import main
 from planc.cli.run_options import run_parser
 from planc.runner.kubernetes.plan_usage import PlanUsage
 from planc.runner.kubernetes.provisioning import Provisioner
-from planc.runner.kubernetes.remote_session import RemoteSession
+from planc.runner.remote.remote_session import RemoteSession
 from planc.runner.request import RunRequest
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes import resources as r

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc.runner.kubernetes import runner_pod
+from planc.runner.remote import launcher
 from planc_runtime.kubernetes import resources as r
 from planc_runtime.kubernetes.client import Client, ExecResult
 from planc_runtime.kubernetes.credentials import Credentials
@@ -61,7 +61,7 @@ class Project:
         (folder / "planc.yaml").write_text("")
         monkeypatch.chdir(folder)
         # The command runs beside the server, in a thread that cannot handle signals.
-        monkeypatch.setattr(runner_pod, "on_stop_signal", lambda _: nullcontext())
+        monkeypatch.setattr(launcher, "on_stop_signal", lambda _: nullcontext())
 
     async def run(self, server: FakeKubernetes, fault: str, *options: str, more=(), replicas=2):
         async def from_context(*_):

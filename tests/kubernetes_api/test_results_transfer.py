@@ -11,12 +11,12 @@ import pytest
 
 from planc.project.project import Project
 from planc.runner.kubernetes.project_upload import ProjectUpload
-from planc.runner.kubernetes.remote_session import RemoteSession
 from planc.runner.kubernetes.target import Target
+from planc.runner.remote.remote_session import RemoteSession
 from planc.runner.request import RunRequest
 from planc.runner_image.builder import _write as _write_image
-from planc_runtime.kubernetes.runner.protocol import Message
 from planc_runtime.kubernetes.runner.secret_filter import SecretFilter
+from planc_runtime.remote.protocol import Message
 
 PASSWORD = 's3cr"et/pa55'
 KEY = "-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSjAgEAAoIB\n"

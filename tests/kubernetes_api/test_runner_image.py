@@ -18,7 +18,7 @@ def test_a_package_brings_its_dependencies_and_the_requested_extras():
         return {each.name.lower() for each in packages.resolve(requirements, client_extras=False)}
 
     minimal = names()
-    assert {"pytest", "pluggy", "aiohttp"} <= minimal
+    assert {"pytest", "pluggy"} <= minimal
     assert not {"planc", "mypy", "kubernetes_asyncio", "h2"} & minimal
     assert {"h2", "hpack"} <= names("httpx[http2]", 'absent; python_version < "3"')
 

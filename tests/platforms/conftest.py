@@ -29,7 +29,7 @@ def python(tmp_path: Path) -> Python:
         return subprocess.run(
             [sys.executable, *arguments],
             cwd=folder,
-            env=variables | {"PYTHONIOENCODING": "utf-8"},
+            env=variables | {"PYTHONIOENCODING": "utf-8", "DOCKER_HOST": f"unix://{tmp_path}/none"},
             capture_output=True,
             encoding="utf-8",
             check=False,

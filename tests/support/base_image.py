@@ -45,13 +45,14 @@ def import_image(
     *,
     paths: Sequence[str | Path] = (),
     users: Mapping[str, int] | None = None,
-    files: Mapping[str, str] | None = None,
+    files: Mapping[str, str | Path] | None = None,
     changes: Sequence[str] = (),
 ) -> str:
     """Import an image and return its name.
 
     `paths` are files or whole directories. `files` are texts by their path in the image, and one
-    that starts with `#!` is executable. `changes` are Dockerfile instructions, such as `USER app`.
+    that starts with `#!` is executable. A path instead of a text is a program to copy there.
+    `changes` are Dockerfile instructions, such as `USER app`.
     """
     members = _members([*map(_program, (*UTILITIES, *programs)), *map(Path, paths)])
     texts = {**_accounts(users or {}), **(files or {})}
@@ -163,7 +164,9 @@ def _accounts(users: Mapping[str, int]) -> dict[str, str]:
     }
 
 
-def _fill(archive: tarfile.TarFile, members: Sequence[Path], texts: Mapping[str, str]) -> None:
+def _fill(
+    archive: tarfile.TarFile, members: Sequence[Path], texts: Mapping[str, str | Path]
+) -> None:
     replaced = {Path("/", name) for name in (*_DIRECTORIES, *texts)}
     for path in (path for path in members if path not in replaced):
         entry = archive.gettarinfo(path)
@@ -179,8 +182,9 @@ def _fill(archive: tarfile.TarFile, members: Sequence[Path], texts: Mapping[str,
         archive.addfile(entry)
     for name, text in texts.items():
         entry = tarfile.TarInfo(name.lstrip("/"))
-        entry.size, entry.mode = len(text.encode()), 0o755 if text.startswith("#!") else 0o644
-        archive.addfile(entry, io.BytesIO(text.encode()))
+        data = text.read_bytes() if isinstance(text, Path) else text.encode()
+        entry.size, entry.mode = len(data), 0o755 if data.startswith((b"#!", b"\x7fELF")) else 0o644
+        archive.addfile(entry, io.BytesIO(data))
 
 
 def main() -> None:

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 from planc.cli.arguments import Parser
 from planc.cli.console import print_line
 from planc.errors import UsageError
+from planc.project.host_capabilities import require_backend
 from planc.runner.kubernetes.target import BACKEND, Target
 from planc.runner.selection import Selection
 
@@ -110,6 +111,8 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> Targe
         for name in (*given, *["dry_run"] * getattr(options, "dry_run", False)):
             raise UsageError(f"`{_flag(name)}` is for --on kubernetes", "add that, or leave it out")
         return None
+    for backend in backends:
+        require_backend(backend)
     if missing := [_flag(name) for name in ("context", "namespace", "image") if name not in given]:
         raise UsageError(
             f"--on kubernetes needs {', '.join(missing)}",

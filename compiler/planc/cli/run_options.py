@@ -8,7 +8,7 @@ import importlib.util
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from planc.cli import kubernetes_options
+from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import Parser, expression, factor, one_of, require_opt_in, whole_number
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
@@ -158,6 +158,7 @@ def _add_execution(parser: Parser) -> None:
     option("-x", action="store_true", help="stop at the first failure")
     option("-n", type=_processes, metavar="N", help="run in N processes, or `auto` (default: 1)")
     parser.allow_host()
+    engine_options.add_option(parser)
     parser.dask()
 
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
-_SETTINGS = (*VARIABLES, "DOCKER_HOST")
+_SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
 _OK_STATUSES = (0, 1)
 PROBED = ("local", "docker")

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, suggestion
+from planc_vocabulary.platform_support import runs_in_container
 from planc_vocabulary.system_calls.paths import leaves_folder, relative_path
 
 if TYPE_CHECKING:
@@ -136,7 +137,8 @@ class Project:
         from planc import pipeline
 
         machine = None
-        if on:
+        # The programs and the kernel of this host say nothing about a container on an engine.
+        if on and not any(map(runs_in_container, on)):
             from planc.project.host_capabilities import HostCapabilities
 
             machine = HostCapabilities(self.root)

@@ -15,6 +15,7 @@ from planc.runner.forkserver_client import ForkServer
 from planc.runner.pytest_supervisor import PytestSession, RunObserver
 from planc.runner.request import RunRequest
 from planc.runner.result import RunResult
+from planc_vocabulary.platform_support import runs_natively
 
 
 class Executor(Protocol):
@@ -78,7 +79,8 @@ class ForkServerExecutor(SubprocessExecutor):
 
     def __init__(self, root: Path, terminal: Terminal | None = None) -> None:
         super().__init__(terminal)
-        self._fork_server = ForkServer(root, RunRequest(root=root).environment())
+        if runs_natively("sim"):  # Otherwise every session is in a runner.
+            self._fork_server = ForkServer(root, RunRequest(root=root).environment())
 
 
 def executor_for(backend: str, root: Path) -> SubprocessExecutor:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
+from pathlib import Path, PurePath
 
 from planc.config import load_config
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
@@ -29,6 +29,8 @@ class RunRequest(SessionRequest):
     """Folders that nodes search first for their modules."""
     isolated: bool = False
     """Disables other pytest plug-ins, which take longer to load than a short scenario runs."""
+    exchanged: Sequence[Path] = ()
+    """Files that the session changes, which go to a runner and come back."""
 
     def environment(self) -> dict[str, str]:
         overrides = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
@@ -43,7 +45,7 @@ class RunRequest(SessionRequest):
             overrides["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))
         return {**os.environ, **overrides}
 
-    def arguments(self, request_file: Path) -> list[str]:
+    def arguments(self, request_file: PurePath) -> list[str]:
         """Return the command line of pytest, given the file that this request was written to."""
         options = [
             *("-p", "planc_runtime.parent_watchdog"),

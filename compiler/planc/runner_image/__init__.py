@@ -1,4 +1,5 @@
-"""Builder of the image of the runner pod and the fault agents, from this Python installation.
+"""Builders of the runner's image from this Python installation.
 
-It needs no container engine, no base image and no network: it packs local files into an archive.
+`builder` packs this host's Linux into an archive for Kubernetes, without an engine or a network.
+`on_engine` lets a container engine add the same packages to a Python base image.
 """

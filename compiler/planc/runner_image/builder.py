@@ -15,7 +15,7 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.runner_image import packages, system
-from planc.runner_image.layer import Layer, prune
+from planc.runner_image.layer import Layer, cache_folder, prune
 
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 _NAME = re.compile(r"([\w.-]+(:\d+)?/)?[a-z0-9][a-z0-9._/-]*:\w[\w.-]{0,127}", re.ASCII)
@@ -45,11 +45,11 @@ def build_image(
         )
     # planc has a layer of its own, so that a change to it leaves the large layers cached.
     dependencies, own = Layer(), Layer()
-    included = packages.resolve(requirements, client_extras=client_extras)
+    included = packages.resolve(["aiohttp", *requirements], client_extras=client_extras)
     for package in included:
         packages.add_package(dependencies, system.SITE, package)
     packages.add_planc(own, system.SITE)
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "planc", "image")
+    cache = cache_folder()
     layers = (system.system_layer(programs, dependencies), dependencies, own)
     partial = output.with_name(f".{output.name}.{os.getpid()}")
     try:

@@ -112,6 +112,10 @@ def _bytecode(path: str, source: bytes, cache: Path) -> bytes | None:
     return content
 
 
+def cache_folder() -> Path:
+    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "planc", "image")
+
+
 def prune(cache: Path) -> None:
     """Remove old bytecode, and all but the most recently used layers."""
     with suppress(FileNotFoundError):

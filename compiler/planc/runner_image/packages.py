@@ -17,20 +17,27 @@ from planc_vocabulary.program_lookup import DRIVER_EXTRAS
 
 _OWN_PACKAGES = ("planc", "planc_grammar", "planc_libraries", "planc_runtime", "planc_vocabulary")
 _CLIENT_EXTRAS = (*DRIVER_EXTRAS.values(), "grpc", "inputs", "redis", "tls", "websocket")
+_LINUX = {"sys_platform": "linux", "platform_system": "Linux", "os_name": "posix"}
 
 
-def resolve(requirements: Iterable[str], *, client_extras: bool) -> list[Distribution]:
-    """Return what planc and the requirements need, except planc itself. Raises UsageError."""
-    found = _closure(["planc", "aiohttp", *requirements])
+def resolve(
+    requirements: Iterable[str], *, client_extras: bool, absent: set[str] | None = None
+) -> list[Distribution]:
+    """Return what planc and the requirements need on Linux, except planc itself.
+
+    Raises UsageError for a package that is not installed. If only Linux needs it, it is added to
+    `absent` instead.
+    """
+    found = _closure(["planc", *requirements], absent)
     for extra in sorted(set(_CLIENT_EXTRAS)) if client_extras else ():
         try:
-            found |= _closure(list(_required_by(distribution("planc"), extra, own=False)))
+            found |= _closure(list(_required_by(distribution("planc"), extra, own=False)), absent)
         except UsageError:
             continue  # The extra is not installed.
     return [found[name] for name in sorted(found) if name != "planc"]
 
 
-def _closure(requirements: list[str]) -> dict[str, Distribution]:
+def _closure(requirements: list[str], absent: set[str] | None) -> dict[str, Distribution]:
     found: dict[str, Distribution] = {}
     seen: set[tuple[str, str]] = set()
     given = set(requirements)
@@ -41,13 +48,16 @@ def _closure(requirements: list[str]) -> dict[str, Distribution]:
             raise UsageError(
                 f"`{text}` is not the name of a package", "write it as in `--with redis`"
             ) from None
-        if requirement.marker and not requirement.marker.evaluate():
+        if requirement.marker and not requirement.marker.evaluate(_LINUX):
             continue
         name = canonicalize_name(requirement.name)
         try:
             package = found[name] = found.get(name) or distribution(name)
         except PackageNotFoundError:
             package = None
+        if package is None and absent is not None and requirement.marker:
+            absent.add(f"{name}{requirement.specifier}")
+            continue
         if package is None or (
             text in given and not requirement.specifier.contains(package.version, prereleases=True)
         ):
@@ -63,11 +73,15 @@ def _closure(requirements: list[str]) -> dict[str, Distribution]:
 
 
 def _required_by(package: Distribution, extra: str, *, own: bool) -> Iterator[str]:
-    """Yield the requirements of an extra without their markers, and with `own` all others."""
+    """Yield the requirements of an extra, and with `own` all others.
+
+    Only those that this host does not need have a marker.
+    """
     for requirement in map(Requirement, package.requires or ()):
         marker, requirement.marker = requirement.marker, None
-        if marker.evaluate({"extra": extra}) if marker else own:
-            yield str(requirement)
+        if marker.evaluate({**_LINUX, "extra": extra}) if marker else own:
+            is_needed_here = marker is None or marker.evaluate({"extra": extra})
+            yield str(requirement) + ("" if is_needed_here else '; sys_platform == "linux"')
 
 
 def read_requirements(path: Path) -> list[str]:
@@ -88,9 +102,13 @@ def read_requirements(path: Path) -> list[str]:
     return found
 
 
-def add_package(layer: Layer, site: str, package: Distribution) -> None:
+def is_editable(package: Distribution) -> bool:
     origin = json.loads(package.read_text("direct_url.json") or "{}")
-    if package.files is None or origin.get("dir_info", {}).get("editable"):
+    return bool(origin.get("dir_info", {}).get("editable"))
+
+
+def add_package(layer: Layer, site: str, package: Distribution) -> None:
+    if package.files is None or is_editable(package):
         raise UsageError(
             f"the package `{package.name}` is editable or has no list of its files",
             "install it with pip, without `-e`; modules in the project need no installation",

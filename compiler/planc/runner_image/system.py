@@ -15,7 +15,7 @@ from planc.runner_image.layer import Layer, Link
 
 ENVIRONMENT = "/opt/planc"
 """The virtual environment in the image."""
-_PYTHON = Path(sysconfig.get_path("stdlib")).name
+_PYTHON = f"python{sysconfig.get_python_version()}{sysconfig.get_config_var('abi_thread') or ''}"
 SITE = f"{ENVIRONMENT}/lib/{_PYTHON}/site-packages"
 PATH = f"{ENVIRONMENT}/bin:/usr/local/bin:/bin"
 USER = 65532

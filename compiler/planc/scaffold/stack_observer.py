@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import os
-import pickle
 from collections.abc import Iterator, Sequence
 from functools import partial
-from pathlib import Path
+from pathlib import Path, PurePath
 
 from planc.config import Config
 from planc.emit.module_renderer import emit
@@ -15,6 +14,7 @@ from planc.pipeline.lint_driver import EditedInputs
 from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
 from planc.runner.report_dir import scratch_dir
 from planc.runner.request import RunRequest
+from planc.scaffold import survey_exchange
 from planc.scaffold.api_declarations import literal
 from planc.scaffold.api_discovery import health_paths, published_entries, served_files
 from planc.scaffold.stack_facts import StackFacts, long_running
@@ -40,9 +40,9 @@ def observe(
     # The scratch folder is inside the project, because a module finds the project from its path.
     with scratch_dir(root / ".planc", "init-") as scratch:
         exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
-        exchange.write_bytes(pickle.dumps(order))
+        exchange.write_bytes(survey_exchange.dumps(order))
         path = f"{config.plans}/survey.plan"
-        text = "\n".join(_plan(use, stack, order, jobs, exchange))
+        text = "\n".join(_plan(use, stack, order, jobs, survey_exchange.session_path(exchange)))
         build = Build(EditedInputs(str(root), {path: text}), None, config)
         if (model := build.model(path)) is None:
             raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
@@ -55,6 +55,7 @@ def observe(
             backend="docker",
             render_reports=False,
             isolated=True,
+            exchanged=[exchange],
             pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
         )
         session = PytestSession(request, observer)
@@ -62,7 +63,7 @@ def observe(
             result = session.run()
         if result.interrupted:
             raise KeyboardInterrupt
-        facts = pickle.loads(exchange.read_bytes())
+        facts = survey_exchange.loads(exchange.read_bytes())
     if not isinstance(facts, StackFacts):
         reasons = [each.because for each in result.outcomes] or [result.progress.error]
         raise NotObserved(reasons[0] or "pytest could not run")
@@ -73,7 +74,7 @@ def observe(
 
 
 def _plan(
-    use: str, stack: Stack, order: SurveyOrder, jobs: Sequence[str], exchange: Path
+    use: str, stack: Stack, order: SurveyOrder, jobs: Sequence[str], exchange: PurePath
 ) -> Iterator[str]:
     names = StackNames(stack)
     yield from ('plan "Survey"', names.aliased(use))

@@ -1,16 +1,18 @@
 """Conversion of the data that a scenario's nodes have left into one record for all languages.
 
-It runs at the end of the scenario and on its host, where the programs and their tools are.
+It runs at the end of the scenario and on its host, where the programs and their tools are. A runner
+container has no such tools, so it leaves the data that needs one to the command.
 """
 
 from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from types import ModuleType
 
-from planc_runtime.code_coverage import omissions
+from planc_runtime.code_coverage import node_folder, omissions
 from planc_runtime.code_coverage.node_folder import IMAGE_FILES, Journal, NodeFolder, node_folders
 from planc_runtime.code_coverage.readers import gcov, go, jacoco, llvm, python, v8
 from planc_runtime.code_coverage.readers.tools import Unreadable
@@ -20,6 +22,7 @@ from planc_vocabulary.git_blob_hashes import blob_hash
 from planc_vocabulary.source_languages import Language, language_of
 
 _READERS = (python, go, v8, jacoco, llvm, gcov)
+_READ_BY_TOOLS = (node_folder.GO, node_folder.JACOCO, node_folder.LLVM, node_folder.GCOV)
 _SCRIPTS = {python: Language.PYTHON, v8: Language.JAVASCRIPT}
 """The language of a file without a suffix, by the reader that reports it."""
 
@@ -29,17 +32,39 @@ def needed_files(node: NodeFolder) -> list[str]:
     return list(dict.fromkeys(name for each in _READERS for name in each.needed_files(node)))
 
 
-def convert(scenario: Path, tree: SourceTree, service_folders: Sequence[str]) -> ScenarioCoverage:
-    """Read the data of every node. Data that cannot be read becomes an omission."""
+def convert(
+    scenario: Path, tree: SourceTree, service_folders: Sequence[str], *, may_defer: bool = False
+) -> ScenarioCoverage:
+    """Read the data of every node. Data that cannot be read becomes an omission, or is deferred."""
     record = ScenarioCoverage(root=str(tree.root), service_folders=list(service_folders))
     folder = scenario.absolute() / FOLDER
     nodes = node_folders(folder)
     for node in nodes:
-        _add(record, node, tree, {each: each.read(node, tree) for each in _READERS})
-        shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
+        needs_tool = any(node.data_files(f"{each}/*") for each in _READ_BY_TOOLS)
+        if may_defer and needs_tool and node.journal.has_image:
+            record.awaited_nodes.append(node.path.name)
+        else:
+            _add_node(record, node, tree)
     if not nodes:
         _add_unattributed(record, folder, tree)
     return record
+
+
+def complete(record: ScenarioCoverage, scenario: Path, tree: SourceTree) -> ScenarioCoverage:
+    """Add the data that was deferred, and store the record."""
+    if record.awaited_nodes:
+        for node in node_folders(scenario.absolute() / FOLDER):
+            if node.path.name in record.awaited_nodes:
+                _add_node(record, node, tree)
+        record.awaited_nodes = []
+        with suppress(OSError):  # The next reader of these results converts the data again.
+            record.write(scenario)
+    return record
+
+
+def _add_node(record: ScenarioCoverage, node: NodeFolder, tree: SourceTree) -> None:
+    _add(record, node, tree, {each: each.read(node, tree) for each in _READERS})
+    shutil.rmtree(node.path / IMAGE_FILES, ignore_errors=True)
 
 
 def _add_unattributed(record: ScenarioCoverage, folder: Path, tree: SourceTree) -> None:

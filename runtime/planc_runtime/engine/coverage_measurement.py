@@ -24,6 +24,7 @@ from planc_runtime.code_coverage.node_folder import NODES
 from planc_runtime.code_coverage.readers import python
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree, own_folders
+from planc_runtime.container_engine.runner_context import NAME_VARIABLE
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.library_loader import is_library
@@ -61,7 +62,7 @@ class CoverageMeasurement:
         with self._traced(tree, folders, settings) if is_traced else nullcontext():
             yield
         relative = [os.path.relpath(each, tree.root) for each in folders]
-        self._record = convert(self._folder, tree, relative)
+        self._record = convert(self._folder, tree, relative, may_defer=NAME_VARIABLE in os.environ)
         self._record.shares_process = in_process
         if summary.nodes and not in_process and not (self._folder / FOLDER / NODES).is_dir():
             others = f"`local` or `docker`{where('local')}"

@@ -32,7 +32,7 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
     if not found:
         return None
     # Most runs have no coverage data and should not pay for importing `coverage`.
-    from planc_runtime.code_coverage.conversion import convert
+    from planc_runtime.code_coverage.conversion import complete, convert
     from planc_runtime.code_coverage.run_coverage import MeasuredScenario, merge
     from planc_runtime.code_coverage.source_tree import SourceTree
 
@@ -44,7 +44,7 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
             plan.source,
             each.name,
             _has_faults(each),
-            record or convert(each.folder, tree, ()),
+            complete(record, each.folder, tree) if record else convert(each.folder, tree, ()),
         )
         for plan, each, record in found
     ]

@@ -76,6 +76,8 @@ class ScenarioCoverage(Record):
     root: str
     """The project's root on the host that ran the scenario."""
     service_folders: list[str] = Field(default_factory=list)
+    awaited_nodes: list[str] = Field(default_factory=list)
+    """The folders of the nodes whose data a runner left to the tools of the command's host."""
     shares_process: bool = False
     """True if the plan's own clients and checks were measured together with the nodes."""
     files: dict[str, FileCoverage] = Field(default_factory=dict)

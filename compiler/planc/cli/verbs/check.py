@@ -37,7 +37,6 @@ def _is_plan_file(argument: str) -> bool:
 
 def _with_options(arguments: Sequence[str]) -> int:
     from planc.cli.arguments import Parser
-    from planc.project.host_capabilities import PROBED, require_backend
     from planc.project.project import Project
 
     parser = Parser(
@@ -51,8 +50,6 @@ def _with_options(arguments: Sequence[str]) -> int:
     parser.option("--fix", action="store_true", help="first apply the fixes that are certain")
     parser.output_format()
     options = parser.read(arguments)
-    if options.on in PROBED:
-        require_backend(options.on)
     on = [options.on] if options.on else []
     project = Project.of(options.paths)
     result = project.check(options.paths, on)

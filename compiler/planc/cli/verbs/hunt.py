@@ -8,7 +8,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from planc.cli import kubernetes_options
+from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import Parser, require_opt_in, require_within, whole_number
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
@@ -27,13 +27,11 @@ def main(arguments: Sequence[str]) -> int:
     from planc.hunt.corpus import Corpus
     from planc.hunt.plurals import plural
     from planc.hunt.summary import exit_status, summary_lines
-    from planc.project.host_capabilities import require_backend
     from planc.project.project import Project
     from planc.runner.stack_backend import default_backends
 
     project = Project.of(options.paths)
     backend = options.on or project.config.backend
-    require_backend(backend)
     require_opt_in([backend], options.allow_hosts)
     if options.points and (other := "--runs" if options.runs else "--random" * options.random):
         raise UsageError(
@@ -46,6 +44,7 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return CANNOT_RUN
     options.on = options.on or default_backends(compiled, backend)[0]
+    place = engine_options.place_of(options, [options.on])
     corpus = Corpus(options.corpus) if options.corpus else None
     seed, recorded = options.seed, [each for each in arguments if each]
     if seed is None:
@@ -58,7 +57,8 @@ def main(arguments: Sequence[str]) -> int:
         backend=options.on,
         seconds=options.seconds,
         schedules=options.runs,
-        workers=1 if target else options.n,
+        # The load of this host says nothing about that of an engine.
+        workers=1 if target else options.n or (1 if place.engine and options.on != "sim" else None),
         allow_hosts=tuple(options.allow_hosts),
         dask_address=options.dask,
         planted_bug=options.plant,
@@ -74,7 +74,10 @@ def main(arguments: Sequence[str]) -> int:
     print(*hunt.overview, sep="\n", flush=True)
     progress = HuntProgress()
     try:
-        with kubernetes_options.runner_pod_for(options, target, project, compiled):
+        with (
+            kubernetes_options.runner_pod_for(options, target, project, compiled),
+            place.sessions(project.root, project.config),
+        ):
             result = hunt.run(progress)
     finally:
         progress.clear()
@@ -122,6 +125,7 @@ def _parser() -> Parser:
     parser.option("-n", type=whole_number(1, limits.PROCESSES), metavar="N",
                   help="concurrent runs (default: as many as the host has room for)")  # fmt: skip
     parser.allow_host()
+    engine_options.add_option(parser)
     parser.dask()
     parser.section("output")
     parser.option("--corpus", type=Path, metavar="DIR",

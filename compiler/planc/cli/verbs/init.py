@@ -12,6 +12,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from planc.cli import engine_options
 from planc.cli.arguments import Parser
 from planc.config import CONFIG
 from planc.errors import UsageError
@@ -19,6 +20,8 @@ from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_vocabulary.platform_support import where
 
 if TYPE_CHECKING:
+    from argparse import Namespace
+
     from planc.scaffold.project_files import StackProject
 
 _NO_START = "--no-start"
@@ -64,13 +67,14 @@ def main(arguments: Sequence[str]) -> int:
         action="store_true",
         help="write the plan for a stack from its files alone, without starting it",
     )
+    engine_options.add_option(parser)
     given = parser.read(arguments)
     folder = Path(given.folder)
     if given.system is not None:
         return _init_system(folder, given.system)
     if not given.example and (compose_files := _compose_files(folder, given.file or ())):
         again = shlex.join(["planc", "init", *(each for each in arguments if each != _NO_START)])
-        return _init_stack(folder, compose_files, again, starts=not given.no_start)
+        return _init_stack(folder, compose_files, again, given)
     reports, files = _example_files(folder)
     _write(folder, files, "name another folder: planc init DIR")
     _advise_on_gitignore(folder, reports)
@@ -141,7 +145,7 @@ def _folders_with_stacks(folder: Path) -> list[Path]:
     return [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]
 
 
-def _init_stack(folder: Path, compose_files: Sequence[str], again: str, *, starts: bool) -> int:
+def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Namespace) -> int:
     """`again` is the command that generates the plan from the running stack."""
     from planc.cli.console import colored
     from planc.diagnostics.render import render
@@ -152,10 +156,10 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, *, start
     project = stack_project(root, *compose_files)
     if_exists = "run it with `planc run`, or rename it to get a new one"
     refuse_to_overwrite(folder, list(project.files), if_exists)
-    remedies = [] if project.errors else list(_missing_for_docker(root))
-    failure = "there is no container engine" if remedies else "" if starts else "of --no-start"
+    place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
+    failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
     if not project.errors and not failure:
-        failure = _observe(root, project)
+        failure = _observe(root, project, place)
     files = {name: text.encode() for name, text in project.files.items()}
     _write(folder, files, if_exists)
     if project.errors or project.plan is None:
@@ -176,6 +180,7 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, *, start
     for remedy in remedies:
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
+    on += f" {engine_options.OPT_IN}" * given.allow_remote_engine
     _next_steps(
         folder,
         {
@@ -186,7 +191,7 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, *, start
     return CLEAN
 
 
-def _observe(root: Path, project: StackProject) -> str:
+def _observe(root: Path, project: StackProject, place: engine_options.Place) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
     from planc.cli.output.progress import NoticeDisplay
     from planc.scaffold.project_files import observe_project
@@ -194,23 +199,27 @@ def _observe(root: Path, project: StackProject) -> str:
 
     print("starting the stack in a test network, with fresh volumes, to observe it", flush=True)
     try:
-        observe_project(root, project, NoticeDisplay())
+        with place.sessions(root, project.config):
+            observe_project(root, project, NoticeDisplay())
+    except UsageError as error:
+        return f"that ended with an error: {error.message}\n    help: {error.help}"
     except NotObserved as error:
         return "that ended with an error: " + str(error).replace("\n", "\n    ")
     return ""
 
 
-def _missing_for_docker(root: Path) -> Iterator[str]:
-    """Yield the reason why containers cannot run on this host, with the fix."""
+def _docker(root: Path, given: Namespace) -> tuple[engine_options.Place, list[str]]:
+    """Return where containers run, or else the reason why they cannot, with the fix."""
     from planc.project.host_capabilities import HostCapabilities
 
     try:
-        here = HostCapabilities(root).here("docker", ["restart"])
+        place = engine_options.place_of(given, ["docker"])
+        here = None if place.engine else HostCapabilities(root).here("docker", ["restart"])
     except UsageError as error:
-        yield f"{error.message}; {error.help}"
-    else:
-        if here and "restart" in here.missing:
-            yield "; ".join([here.missing["restart"], *here.remedies])
+        return engine_options.Place(), [f"{error.message}; {error.help}"]
+    if here and "restart" in here.missing:
+        return place, ["; ".join([here.missing["restart"], *here.remedies])]
+    return place, []
 
 
 def _write(folder: Path, files: Mapping[str, bytes], help: str) -> None:

@@ -9,7 +9,7 @@ import argparse
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from planc.cli import kubernetes_options
+from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import Parser, backend_name, expression, require_opt_in, whole_number
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import bug_matrix, control_matrix
@@ -24,7 +24,6 @@ from planc.mutation.planted import report as bug_report
 from planc.mutation.planted.campaign import PlantedBugCampaign
 from planc.mutation.planted.matrix import build
 from planc.mutation.source.mutant_runner import REPORT_FILE, run_mutants
-from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project
 from planc.runner.executors import default_parallelism
 from planc.runner.report_dir import display_path, lock_exclusively
@@ -47,8 +46,6 @@ def main(arguments: Sequence[str]) -> int:
         )
     if options.k and not options.controls:
         raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
-    for backend in backends:
-        require_backend(backend)
     require_opt_in(backends, options.allow_hosts)
     if "external" in backends and not options.controls:
         message = "planc cannot plant a bug in servers that are already running"
@@ -61,7 +58,8 @@ def main(arguments: Sequence[str]) -> int:
     backends = options.on or default_backends(compiled, backends[0])
     folder = project.reports(options.reports) / "mutate"
     pod = kubernetes_options.runner_pod_for(options, target, project, compiled)
-    with lock_exclusively(folder), pod:
+    container = engine_options.place_of(options, backends).sessions(project.root, project.config)
+    with lock_exclusively(folder), pod, container:
         if options.controls:
             return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)
         if options.source:
@@ -197,6 +195,7 @@ def _parser() -> Parser:
         help="the number of parallel runs (default: one per core on sim, else 1)",
     )
     parser.allow_host()
+    engine_options.add_option(parser)
     parser.section("output")
     parser.reports()
     parser.output_format()

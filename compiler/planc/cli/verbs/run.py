@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli import kubernetes_options
+from planc.cli import engine_options, kubernetes_options
 from planc.cli.console import print_line, rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.diagnostics import compile_plans
@@ -34,7 +34,6 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.gates.evaluation import evaluate, exit_status
 from planc.gates.input_collection import GateInputs, collect_inputs
-from planc.project.host_capabilities import require_backend
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
 from planc.runner import determinism_check
@@ -93,7 +92,6 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         options.last_failed.restore_conditions(options)
     options.backend_chosen = bool(options.on or (profile and profile.backend))
     complete(options, project.config, profile)
-    require_backend(options.on)
     reject_conflicts(options)
     target = kubernetes_options.read_target(options, [options.on])
     for warning in ignored_options(options):
@@ -116,6 +114,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     gates, catalogue = gates_of(project.config, profile), read_catalogue(project)
     if options.fail_on_unavailable:
         gates = gates.model_copy(update={"unavailable_rate": 0.0})
+    place = _place(options, selection)
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
@@ -128,13 +127,14 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         run = _Run(options, extra, project, compiled, selection, directory)
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
-        if options.check_determinism:
-            return run.check_determinism(gates)
         with run.reporting_no_start():
             pod = kubernetes_options.runner_pod_for(
                 options, target, project, selection.compiled, selection.only
             )
             stack.enter_context(pod)
+            stack.enter_context(place.sessions(project.root, project.config))
+        if options.check_determinism:
+            return run.check_determinism(gates)
         return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
 
 
@@ -355,7 +355,10 @@ def _watch(
         if not selection.compiled.plans:
             print("the edit changes none of the selected scenarios")
             return True
-        with lock_or_side_dir(project.reports(options.reports)) as directory:
+        with (
+            lock_or_side_dir(project.reports(options.reports)) as directory,
+            _place(options, selection).sessions(project.root, project.config),
+        ):
             run = _Run(
                 options, extra, project, compiled, replace(selection, unaffected=()), directory
             )
@@ -375,6 +378,12 @@ def _watch(
     )
     with executor:
         Watch(project, paths, options.output_format).run(run_edited)
+
+
+def _place(options: argparse.Namespace, selection: Selection) -> engine_options.Place:
+    """One session runs all scenarios, so it moves to the engine if any of them needs that."""
+    others = [] if options.backend_chosen else default_backends(selection.compiled, options.on)
+    return engine_options.place_of(options, list(dict.fromkeys([options.on, *others])))
 
 
 def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:

@@ -9,8 +9,8 @@ from typing import Any
 from planc_runtime.kubernetes.cleanup import CREATED_ANNOTATION, drain_role_name
 from planc_runtime.kubernetes.permissions import optional_permissions, permissions_of, rbac_rules
 from planc_runtime.kubernetes.resources import CLUSTER_ROLES, Object
-from planc_runtime.kubernetes.runner.protocol import WORK
 from planc_runtime.kubernetes.settings import COMPONENT_LABEL, SETTINGS_VARIABLE, RunSettings
+from planc_runtime.remote.protocol import WORK
 
 SERVICE_ACCOUNT = "planc-runner"
 """The name is fixed, so that an administrator can bind the ClusterRole for drains to it."""

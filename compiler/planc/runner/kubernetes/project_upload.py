@@ -1,4 +1,4 @@
-"""Selection of the project's files for the runner pod. Only changed files are sent again."""
+"""Selection of the project's files for the runner pod."""
 
 from __future__ import annotations
 
@@ -9,26 +9,18 @@ from pathlib import Path
 from planc.errors import UsageError
 from planc.project.project import Project
 from planc.runner.project_files import project_files
+from planc.runner.remote.upload import Upload
 from planc.runner.request import RunRequest
-from planc_runtime.kubernetes.runner.protocol import BASELINES, PROJECT
+from planc_runtime.remote.protocol import BASELINES, PROJECT
 
 
-class ProjectUpload:
+class ProjectUpload(Upload):
     def __init__(self, project: Project) -> None:
+        super().__init__()
         self._project = project
-        self._sent: dict[str, tuple[int, int]] = {}
 
-    def changes(self, request: RunRequest) -> tuple[dict[str, Path], list[str]]:
-        """Return the files to send by their names in the pod, and the names to remove there."""
-        files = {f"{PROJECT}/{name}": path for name, path in self._files(request)}
-        before = self._sent
-        self._sent = {
-            name: (path.stat().st_size, path.stat().st_mtime_ns) for name, path in files.items()
-        }
-        changed = {
-            name: path for name, path in files.items() if before.get(name) != self._sent[name]
-        }
-        return changed, [name for name in before if name not in files]
+    def files(self, request: RunRequest) -> dict[str, Path]:
+        return {f"{PROJECT}/{name}": path for name, path in self._files(request)}
 
     def _files(self, request: RunRequest) -> Iterator[tuple[str, Path]]:
         root = request.root.absolute()

@@ -24,7 +24,7 @@ _SUPPORT: dict[str, Support] = {
 
 DOCKER = Backend(
     "docker",
-    "one container per node, on a container engine on this host",
+    "one container per node, on a container engine",
     (
         Mode(
             "docker",

@@ -7,17 +7,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from planc_runtime.container_engine.description import limits_of
+
 _LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 _QUOTA = "throttle_cpu"
-NO_QUOTA = "the kernel of the container engine does not support CPU quotas"
 
 
 def detect(
     network_capabilities: frozenset[str], missing: Mapping[str, str], engine: Mapping[str, Any]
 ) -> tuple[frozenset[str], dict[str, str]]:
     """Derive the capabilities of a world from its test network and the engine's information."""
-    found = (_LIFECYCLE | network_capabilities) - {_QUOTA}
+    limits = limits_of(engine)
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
-    if engine.get("CpuCfsQuota", True):
-        return found | {_QUOTA}, reasons
-    return found, reasons | {_QUOTA: NO_QUOTA}
+    return (_LIFECYCLE | network_capabilities | {_QUOTA}) - limits.keys(), reasons | limits

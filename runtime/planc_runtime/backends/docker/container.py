@@ -97,6 +97,7 @@ class Container:
         self._listener = threading.Thread(target=_write, args=(output, log), daemon=True)
         self._listener.start()
         self._made.start()
+        self._engine.on_start(self.id)
         pid: int = self._inspect()["State"]["Pid"]
         return pid
 

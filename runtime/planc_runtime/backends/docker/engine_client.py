@@ -1,15 +1,15 @@
 """Asynchronous client for the local Docker engine, based on the Docker SDK.
 
 SDK calls block, so they run in a dedicated thread pool. The event loop keeps running, and these
-threads stay outside the test network. The engine must run on this host, because nodes share
-directories with the test process, which also creates sockets in their network.
+threads stay outside the test network. The engine must share this host's files and processes,
+because nodes share directories with the test process, which also creates sockets in their network.
+For any other engine, the test process itself runs there, in a runner container.
 """
 
 from __future__ import annotations
 
 import asyncio
 import io
-import os
 import posixpath
 import tarfile
 from collections import defaultdict
@@ -17,55 +17,56 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO, Any, TypeVar
 
+from planc_runtime.container_engine import runner_context
+from planc_runtime.container_engine.address import VARIABLE as VARIABLE
+from planc_runtime.container_engine.address import Address, find_engine
+from planc_runtime.container_engine.connection import CONNECTIONS, connect
+from planc_runtime.container_engine.connection import explain as explain
+from planc_runtime.container_engine.description import Description, describe
 from planc_runtime.errors import CannotRun
 
 T = TypeVar("T")
 
-VARIABLE = "DOCKER_HOST"
-DEFAULT = "unix:///var/run/docker.sock"
-_INSTALL_SDK = "install it with: pip install 'planc[docker]'"
-_START_ENGINE = (
-    f"install docker and start it (systemctl start docker), or set {VARIABLE} to its socket"
-)
-_TIMEOUT = 60
-"""Timeout of one request in seconds. An engine that starts many containers at once is slow."""
-_THREADS = 16
+_SHARING: dict[Address, Description] = {}
+"""The engines that are known to share this host."""
 
 
 class EngineClient:
     """A connection that is opened with `connect()`. `close()` releases it and its threads."""
 
-    def __init__(self, client: Any, socket: str) -> None:
+    def __init__(self, client: Any, socket: str, description: Description) -> None:
+        self.description = description
         self.client = client
         self.socket = socket
         """The path of the engine's socket."""
+        self.on_start: Callable[[str], None] = lambda container: None
+        """Called with the id of a node's container after each start."""
         self.volume_locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         """A lock for each volume, by its name."""
-        self._threads = ThreadPoolExecutor(_THREADS, thread_name_prefix="planc-docker")
+        self._threads = ThreadPoolExecutor(CONNECTIONS, thread_name_prefix="planc-docker")
 
     @classmethod
     def connect(cls) -> EngineClient:
         """Connect to the engine that the environment selects. Raises CannotRun with a fix."""
-        address = os.environ.get(VARIABLE) or DEFAULT
-        if not address.startswith("unix://"):
-            raise CannotRun(
-                f"the container engine at {address} is not on this host",
-                help=f"set {VARIABLE} to a local socket: unix:///PATH",
-            )
+        address = find_engine()
+        if address.socket is None:
+            raise _elsewhere(address)
+        client = connect(address)
         try:
-            import docker
-        except ImportError:
-            raise CannotRun("the docker SDK is not installed", help=_INSTALL_SDK) from None
-        try:
-            client = docker.DockerClient(
-                base_url=address, version="auto", timeout=_TIMEOUT, max_pool_size=_THREADS
+            if address not in _SHARING:
+                if not (engine := describe(client, address)).shares_this_host():
+                    raise _elsewhere(address)
+                _SHARING[address] = engine
+        except CannotRun:
+            client.close()
+            raise
+        if (runner := runner_context.current()) is not None:
+            # The SDK creates every container through this method.
+            create = client.api.create_container_from_config
+            client.api.create_container_from_config = lambda settings, *more: create(
+                runner.for_engine(settings), *more
             )
-        except docker.errors.DockerException as error:
-            raise CannotRun(
-                f"no container engine responds at {address}: {_reason(error)}",
-                help=_START_ENGINE,
-            ) from None
-        return cls(client, address.removeprefix("unix://"))
+        return cls(client, address.socket, _SHARING[address])
 
     async def request(self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
         """Call an SDK function in the thread pool. Its exceptions propagate unchanged."""
@@ -99,14 +100,8 @@ class EngineClient:
         self.client.close()
 
 
-def explain(error: Exception) -> str:
-    """Return the engine's explanation of an error, without the request URL."""
-    return str(getattr(error, "explanation", None) or error).strip()
-
-
-def _reason(error: Exception) -> str:
-    """Return the innermost cause of an error, which the SDK wraps several times."""
-    inner: BaseException = error
-    while (below := inner.__cause__ or inner.__context__) is not None:
-        inner = below
-    return os.strerror(inner.errno) if isinstance(inner, OSError) and inner.errno else str(error)
+def _elsewhere(address: Address) -> CannotRun:
+    return CannotRun(
+        f"the container engine at {address.url} is not on this host",
+        help="use `planc run`, which runs the scenarios in a container on that engine",
+    )

@@ -2,6 +2,7 @@
 
 Its containers see the same programs, Python and packages at the same paths as a `local` node, all
 read-only. The image contains only the mount points, and is imported into the engine on first use.
+In a runner container, the runner's own image has those files, and takes its place.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 
 import planc_vocabulary
 from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.container_engine import runner_context
 
 if TYPE_CHECKING:
     from docker.types import Mount
@@ -52,7 +54,7 @@ def bind_mount(source: str | Path, *, writable: bool = False, target: str | None
 
 def mounts() -> list[Mount]:
     """Return the mounts that make up the root file system."""
-    return [bind_mount(source) for source in _sources()]
+    return [] if runner_context.current() else [bind_mount(source) for source in _sources()]
 
 
 def includes(folder: Path) -> bool:
@@ -69,11 +71,14 @@ def ensure_image(engine: EngineClient) -> str:
         engine.client.images.get(name)
     except ImageNotFound:
         api: Any = engine.client.api
-        api.import_image_from_data(_archive(), repository=REPOSITORY, tag=name.partition(":")[2])
+        # Podman ignores the parameter `tag`.
+        api.import_image_from_data(_archive(), repository=name)
     return name
 
 
 def image_name() -> str:
+    if (runner := runner_context.current()) is not None:
+        return runner.image
     return f"{REPOSITORY}:{hashlib.sha256(_archive()).hexdigest()[:12]}"
 
 

@@ -124,6 +124,7 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
         # Mount the whole scenario directory, which receives the hosts files and write journals.
         mounts=[
             *host_image_builder.mounts(),
+            *engine.description.host_pid_mounts(),
             host_image_builder.bind_mount(names.parent, writable=True),
             host_image_builder.bind_mount(run_labels.scratch, writable=True),
         ],

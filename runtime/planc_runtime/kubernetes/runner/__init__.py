@@ -1,1 +1,1 @@
-"""The supervisor in the runner pod, which runs pytest sessions for the `planc` command."""
+"""The main process of the runner pod, and its redaction of Secrets."""

@@ -10,7 +10,6 @@ from __future__ import annotations
 import asyncio
 import signal
 from contextlib import suppress
-from importlib.metadata import version
 from pathlib import Path
 
 from planc_runtime.errors import PlancError
@@ -18,10 +17,10 @@ from planc_runtime.kubernetes import lease
 from planc_runtime.kubernetes.cleanup import end_run, undo_journal
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.credentials import SERVICE_ACCOUNT
-from planc_runtime.kubernetes.runner import protocol
 from planc_runtime.kubernetes.runner.secret_filter import SecretFilter
-from planc_runtime.kubernetes.runner.session import Session
 from planc_runtime.kubernetes.settings import RunSettings
+from planc_runtime.remote import protocol
+from planc_runtime.remote.session_server import SessionServer
 
 CONNECT_SECONDS = 20.0
 """The time that the command has to connect after this process has started."""
@@ -33,9 +32,7 @@ class Supervisor:
         self._settings = settings
         self._work = work
         self._secrets = SecretFilter()
-        self._writer: asyncio.StreamWriter | None = None
-        self._session: Session | None = None
-        self._finishing: asyncio.Task[None] | None = None
+        self._server = SessionServer(work, self._secrets, self._add_own_token, self._undo_journal)
         self._terminated = asyncio.Event()
 
     async def run(self) -> None:
@@ -50,16 +47,11 @@ class Supervisor:
         for task in others:
             task.cancel()
         try:
-            if self._session is not None:
-                await self._session.stop()
-            for error in filter(None, (task.exception() for task in done)):
-                await self._report(error)
-            if self._finishing is not None:
-                await asyncio.wait([self._finishing], timeout=5)
+            await self._server.stop(filter(None, (task.exception() for task in done)))
         finally:
             problems = await end_run(self._client, self._settings)
             renewal.cancel()
-        await self._send(protocol.encode("closed", problems=problems))
+        await self._server.send(protocol.encode("closed", problems=problems))
 
     async def _await_termination(self) -> None:
         await self._terminated.wait()
@@ -67,22 +59,6 @@ class Supervisor:
             "the runner pod was deleted or evicted during the run",
             help="keep its node from being drained or scaled down, and run again",
         )
-
-    async def _report(self, error: BaseException) -> None:
-        known = (
-            error if isinstance(error, PlancError) else PlancError(f"the runner failed: {error!r}")
-        )
-        text = self._secrets.text(known.message)
-        await self._send(protocol.encode("failure", text=text, help=known.help))
-
-    async def _send(self, message: bytes) -> None:
-        """Send a message. If the command does not read it, the run is ending anyway."""
-        if (writer := self._writer) is not None and not writer.is_closing():
-            writer.write(message)
-            try:
-                await asyncio.wait_for(writer.drain(), 4 * protocol.SILENCE_SECONDS)
-            except (ConnectionError, TimeoutError):
-                writer.transport.abort()
 
     async def _serve(self) -> None:
         connections: asyncio.Queue[tuple[asyncio.StreamReader, asyncio.StreamWriter]]
@@ -93,49 +69,18 @@ class Supervisor:
             limit=2**26,
         )
         with suppress(TimeoutError):
-            reader, self._writer = await asyncio.wait_for(connections.get(), CONNECT_SECONDS)
+            streams = await asyncio.wait_for(connections.get(), CONNECT_SECONDS)
             server.close()
             await self._secrets.synced.wait()
-            ready = protocol.encode("ready", protocol=protocol.VERSION, planc=version("planc"))
-            await self._send(ready)
-            while message := await asyncio.wait_for(
-                protocol.receive(reader), protocol.SILENCE_SECONDS
-            ):
-                if message.kind == "close":
-                    return
-                self._handle(message)
-        if self._writer is not None:
-            self._writer.transport.abort()
-
-    def _handle(self, message: protocol.Message) -> None:
-        fields = message.fields
-        if message.kind == "file":
-            protocol.store_chunk(message, target := self._work / fields["path"])
-            if fields["last"] and fields["executable"]:
-                target.chmod(0o755)
-        elif message.kind == "start":
-            for name in fields["removed"]:
-                (self._work / name).unlink(missing_ok=True)
-            self._secrets.add(fields["environment"][name] for name in fields["secret_variables"])
-            self._add_own_token()
-            self._session = Session(self._work, self._secrets, self._send)
-            self._finishing = asyncio.create_task(self._finish(self._session.start(fields)))
-        elif message.kind == "signal" and self._session is not None:
-            self._session.send_signal(fields["number"])
+            await self._server.serve(*streams)
 
     def _add_own_token(self) -> None:
         with suppress(OSError):
             self._secrets.add([(SERVICE_ACCOUNT / "token").read_text(encoding="ascii")])
 
-    async def _finish(self, session: asyncio.Task[int]) -> None:
-        try:
-            status = await session
-        except Exception as error:
-            await self._report(error)
-            return
-        # A session that was killed must not leave its changes to the next one.
+    async def _undo_journal(self) -> None:
+        """A session that was killed must not leave its changes to the next one."""
         await undo_journal(self._client, self._settings.run_id)
-        await self._send(protocol.encode("exit", status=status))
 
 
 async def main() -> None:

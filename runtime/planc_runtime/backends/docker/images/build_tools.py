@@ -17,6 +17,7 @@ from typing import IO, Any
 
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.images.job import Job
+from planc_runtime.container_engine.description import PODMAN
 from planc_runtime.interfaces.container import Build
 
 _FIRST_CLIENT_WITHOUT_BUILDKIT = 23
@@ -41,7 +42,10 @@ class BuildRequest:
 
 def run_build(engine: EngineClient, request: BuildRequest, job: Job) -> Iterator[str]:
     """Build and tag an image, and yield the lines of the builder's output. Raises BuildFailed."""
-    if program := buildkit_program(os.environ.get("PATH", os.defpath)):
+    # Podman has no BuildKit, and its own builder knows the same instructions.
+    if engine.description.product != PODMAN and (
+        program := buildkit_program(os.environ.get("PATH", os.defpath))
+    ):
         return _with_buildkit(program, engine, request, job)
     return _with_sdk(engine, request)
 

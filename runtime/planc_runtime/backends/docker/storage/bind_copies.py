@@ -23,6 +23,7 @@ from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.ownership_labels import Labels
 from planc_runtime.backends.docker.storage import tree_copy
 from planc_runtime.backends.docker.storage.scratch import Scratch
+from planc_runtime.container_engine.runner_context import KERNEL_TREES, sent_file
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Mount
 
@@ -32,8 +33,6 @@ _DISK_FAULTS = frozenset(
     {"fill_disk", "lose_unsynced", "flip_bits", "truncate", "delete", "at_step"}
 )
 """These act on the files of this host, where an overlay is not mounted."""
-_KERNEL_TREES = ("/proc", "/sys", "/dev")
-"""These cannot be copied, so they are mounted read-only."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,7 +178,7 @@ class BindCopies:
 
 
 def _source(mount: Mount) -> Path:
-    return Path(mount.source or "").resolve()
+    return sent_file(Path(mount.source or "")).resolve()
 
 
 def _bind(source: Path) -> dict[str, Any]:
@@ -206,7 +205,7 @@ def _is_channel(path: Path) -> bool:
 
 
 def _is_kernel(path: Path) -> bool:
-    return any(path.is_relative_to(tree) for tree in _KERNEL_TREES)
+    return any(path.is_relative_to(tree) for tree in KERNEL_TREES)
 
 
 def _is_large(source: Path, skipped: Collection[str]) -> bool:

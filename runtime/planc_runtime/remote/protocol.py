@@ -1,9 +1,10 @@
-"""The messages between the `planc` command and the runner pod, and the pod's paths.
+"""The messages between the `planc` command and its runner, and the runner's paths.
 
-A message is a line of JSON with a `kind`, followed by `size` bytes of compressed payload.
+A message is a line of JSON with a `kind`, followed by `size` bytes of compressed payload. Those
+that belong to one pytest session have its number in `session`.
 
-    to the pod:    heartbeat, file, start, signal, close
-    from the pod:  ready, file, progress, exit, failure, closed
+    to the runner:    heartbeat, remove, folder, link, file, start, signal, close
+    from the runner:  ready, heartbeat, file, progress, exit, failure, closed
 """
 
 from __future__ import annotations
@@ -16,16 +17,17 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-VERSION = 1
+VERSION = 2
 WORK = PurePosixPath("/planc-run")
-PROJECT, REPORTS = "project", "reports"
-"""The folders of `WORK`. The `path` of a file message starts with one of them."""
+"""The folder to which the `path` of a message to the runner is relative."""
+PROJECT, REPORTS, EXCHANGED = "project", "reports", "exchanged"
+"""The `path` of a file from the runner starts with one of these parts of its session."""
 BASELINES = ".planc/baselines"
-"""The only folder of the project that the pod sends back."""
+"""The only folder of the project that the runner sends back."""
 SOCKET = WORK / "control.sock"
 HEARTBEAT_SECONDS = 2.0
 SILENCE_SECONDS = 15.0
-"""The pod ends the run if no message arrives for this long."""
+"""The runner ends the run if no message arrives for this long."""
 _CHUNK = 256 * 1024
 
 RELAY = f"""
@@ -68,15 +70,14 @@ async def receive(reader: asyncio.StreamReader) -> Message | None:
     return Message(fields.pop("kind"), fields, payload)
 
 
-def file_messages(name: str, source: Path) -> Iterator[bytes]:
+def file_messages(name: str, source: Path, **fields: object) -> Iterator[bytes]:
     """Yield a file in chunks, so that a large one does not delay the heartbeats."""
-    executable = bool(source.stat().st_mode & 0o100)
     with source.open("rb") as file:
         first = True
         while True:
             chunk = file.read(_CHUNK)
             last = len(chunk) < _CHUNK
-            yield encode("file", chunk, path=name, first=first, last=last, executable=executable)
+            yield encode("file", chunk, path=name, first=first, last=last, **fields)
             first = False
             if last:
                 return

@@ -1,0 +1,1 @@
+"""The runner on a container engine, for the backends that this host cannot run itself."""

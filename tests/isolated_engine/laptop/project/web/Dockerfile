@@ -1,0 +1,4 @@
+ARG BASE
+FROM $BASE
+COPY . /app
+CMD ["python3", "/app/server.py"]
