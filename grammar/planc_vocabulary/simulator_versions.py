@@ -10,7 +10,9 @@ SEEKS_CONDITIONS = 3
 """The first version whose loads send bursts and return to restarted nodes."""
 MEETS_FAULTS = 4
 """The first version whose loads send volleys before faults, and choose the kinds within a burst."""
-CURRENT = 4
+KEEPS_DAMAGE = 5
+"""The first version whose loads keep deleted keys, held locks and missed writes across a fault."""
+CURRENT = 5
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

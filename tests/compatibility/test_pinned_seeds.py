@@ -52,18 +52,21 @@ def test_a_stored_module_with_a_seed_has_the_recorded_history(tmp_path, monkeypa
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
-def test_simulator_3_keeps_its_bursts(tmp_path):
+@pytest.mark.parametrize(
+    ("version", "recorded"), [(3, "200 12b75eccc9c52e18"), (4, "206 542d0b67722075fa")]
+)
+def test_an_earlier_simulator_keeps_its_bursts(tmp_path, version, recorded):
     client = """read(k) GET "/load/{k}" returns json.value
   write(k, v) PUT "/store/{k}" json { value: v }"""
-    body = """seed 5
-  simulator 3
-  run traffic for 4s { at 1010ms crash n1 for 1s }
+    body = f"""seed 5
+  simulator {version}
+  run traffic for 4s {{ at 1010ms crash n1 for 1s }}
   expect history is linearizable"""
     text = plan("contended", client, "clients 6\n rate 50/s", body, nodes=2)
     run_plan(tmp_path, text.replace("$behaviour", "healthy").replace("$expectations", ""))
 
     [history] = tmp_path.glob("**/scenarios/*/history.jsonl")
-    assert digest(history.parent) == "200 12b75eccc9c52e18"
+    assert digest(history.parent) == recorded
 
 
 FRAMING = """
@@ -101,12 +104,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 4),
-        ("", "", {"seed": 7}, 4),
+        ("", "", {}, 5),
+        ("", "", {"seed": 7}, 5),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 4),
+        ("", "seed 7", {"seed": 8}, 5),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),

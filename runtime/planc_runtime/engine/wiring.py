@@ -13,6 +13,7 @@ from random import SystemRandom
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.outcome_capture import ending_of
@@ -173,6 +174,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         client_factory,
         absent_keys,
         callers,
+        DefaultCluster(config, topology, summary.remarks),
     )
     # A condition can make a call, but the arguments of a call cannot.
     ending = partial(

@@ -26,6 +26,7 @@ from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection, ReturnsHome
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.bursts import Bursts
+from planc_runtime.workloads.fault_rules import FaultReader
 from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.precise_timer import PreciseTimer
@@ -52,6 +53,7 @@ async def drive(
     until: asyncio.Future[float] | None = None,
     homings: Sequence[ReturnsHome | None] = (),
     volleys: Volleys | None = None,
+    faults: FaultReader | None = None,
 ) -> LoadStats:
     """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
@@ -63,7 +65,7 @@ async def drive(
     load = LoadStats(spec.name)
     async with _gc_frozen(), asyncio.TaskGroup() as tasks:
         done = asyncio.get_running_loop().create_future()
-        arguments = OperationGenerator(spec, rng, values, clock)
+        arguments = OperationGenerator(spec, rng, values, clock, faults)
         run = LoadContext(spec, history.columns, clock, arguments, processes, load, tasks, done)
         if spec.bursts is not None:
             run.bursts = Bursts(spec.bursts, arguments, load.bursts)

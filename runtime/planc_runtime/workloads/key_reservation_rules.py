@@ -121,6 +121,8 @@ class ReservedKeys(Rule):
         self._began: dict[int, int] = {}
         self._versions: dict[Hashable, deque[_Version]] = {}
         self._held: set[Hashable] = set()
+        self._kept = 0
+        self._to_delete: Hashable = None
 
     @staticmethod
     def applies_to(spec: LoadSpec) -> bool:
@@ -136,6 +138,8 @@ class ReservedKeys(Rule):
             if name is not None:
                 self._tried = [*self._tried[-_ATTEMPTS:], name]
                 return with_key(op, name)
+        if meaning.verb == "delete" and self._to_delete is not None:
+            op, self._to_delete = with_key(op, self._to_delete), None
         return self._unless_held(op)
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
@@ -166,6 +170,10 @@ class ReservedKeys(Rule):
             self._reservation.rejected.extend(self._tried)
         if not self._reservation.sampled or self._reservation.rejected:
             return
+        is_kept = _is_movable(meaning) and reply.succeeded and key in self._tried
+        if is_kept and self._reservation.deletes:
+            self._kept += 1
+            self._to_delete = key if self._kept % 2 == 0 else self._to_delete
         if meaning.verb == "read" and reply.reply_class in (ReplyClass.OK, ReplyClass.NOT_FOUND):
             found = reply.value if reply.outcome is Outcome.OK else None
             (self._held.add if self._is_behind(key, found, began) else self._held.discard)(key)

@@ -19,6 +19,7 @@ from planc_runtime.history.operation_kinds import FLOW, KIND
 from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.workloads.fault_rules import FaultReader, FrozenKeys, HeldLock, LateWrites
 from planc_runtime.workloads.fencing_token_rule import FencingTokens
 from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
 from planc_runtime.workloads.nonempty_queue_rule import Backlog
@@ -29,7 +30,14 @@ from planc_runtime.workloads.operation_rules import (
     key_of,
     with_key,
 )
-from planc_runtime.workloads.spec import IN_TURN, KeySpace, LoadSpec, OperationShape, ValueShape
+from planc_runtime.workloads.spec import (
+    IN_TURN,
+    FaultRule,
+    KeySpace,
+    LoadSpec,
+    OperationShape,
+    ValueShape,
+)
 from planc_runtime.workloads.value_pool import ValuePool
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
@@ -56,6 +64,7 @@ class OperationGenerator:
         rng: random.Random,
         values: Iterator[int],
         clock: Callable[[], float] = time.monotonic,
+        faults: FaultReader | None = None,
     ) -> None:
         self._spec = spec
         self._rng = rng
@@ -85,7 +94,7 @@ class OperationGenerator:
         self.interruptible = [k for k in used if k.meaning.verb not in READING_VERBS | _TAKING]
         """The kinds that change data, and whose interruption leaves the history decidable."""
         self._elements: ReservedElements | None = None
-        self._rules = list(self._rules_for(spec, clock))
+        self._rules = [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
         swaps = any("old" in k.meaning.roles for k in kinds)
         self.needs_replies = bool(self._value_pool or self._rules or swaps)
         """True if the generator needs the replies to earlier operations."""
@@ -179,6 +188,20 @@ class OperationGenerator:
     def is_filling_keys(self) -> bool:
         """Whether the load takes its keys in turn, and has not yet used each of them."""
         return self._spec.keys.distribution in IN_TURN and not self._keys.has_wrapped
+
+    def _fault_rules(
+        self, spec: LoadSpec, clock: Callable[[], float], faults: FaultReader | None
+    ) -> Iterator[Rule]:
+        # A forked worker does not learn of faults.
+        if faults is None or spec.parts > 1:
+            return
+        verbs = self._by_verb.keys()
+        if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:
+            yield LateWrites(clock)
+        if FaultRule.FROZEN_KEYS in spec.fault_rules:
+            yield FrozenKeys(spec, faults)
+        if FaultRule.HELD_LOCK in spec.fault_rules and {"acquire", "release"} <= verbs:
+            yield HeldLock(spec, faults, self._substitute)
 
     def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
         if spec.grants is not None:

@@ -8,6 +8,7 @@ import math
 from collections import deque
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
+from enum import Enum, auto
 from typing import Any
 
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
@@ -118,6 +119,8 @@ class Reservation:
     """Minimum number of seconds between two reserved keys."""
     rejected: list[str] = field(default_factory=list)
     """The load enters its reserved keys here if the store accepts only the declared ones."""
+    deletes: bool = False
+    """True if every second reserved key is deleted again, so that its return would show."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,6 +136,14 @@ class BurstShape:
     """False for the styles of simulator 3, whose pinned seeds keep their histories."""
     reads_back: bool = False
     """True if the next reads go to the keys that a burst has changed."""
+
+
+class FaultRule(Enum):
+    """See `workloads.fault_rules`."""
+
+    FROZEN_KEYS = auto()
+    HELD_LOCK = auto()
+    LATE_WRITES = auto()
 
 
 Grants = dict[Hashable, deque[Any]]
@@ -172,6 +183,7 @@ class LoadSpec:
     subscribed: bool = False
     """True if the workload has subscribers, whose checkers need the role of every argument."""
     bursts: BurstShape | None = None
+    fault_rules: frozenset[FaultRule] = frozenset()
 
     @property
     def most(self) -> float:

@@ -31,6 +31,8 @@ class Volleys:
     """The running loads of a scenario, as its faults see them."""
 
     _sources: list[VolleySource] = field(default_factory=list)
+    imminent: int = 0
+    """The number of faults that are about to come."""
 
     @contextmanager
     def sent_by(self, source: VolleySource) -> Iterator[None]:
@@ -50,8 +52,10 @@ class Volleys:
             lead, size = min(source.duration(), due - loop.time()), min(source.clients, _SIZE)
             times = [due - lead * (place + 0.5) / size for place in range(size if lead > 0 else 0)]
             timers += [loop.call_at(each, source.send_one) for each in times]
+        self.imminent += 1
         try:
             await asyncio.sleep(max(0.0, due - loop.time()))
         finally:
+            self.imminent -= 1
             for timer in timers:
                 timer.cancel()

@@ -24,6 +24,7 @@ from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.form_submission import is_submitted
 from planc_runtime.engine.calls.sql_interleaving_runner import play
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
@@ -86,7 +87,9 @@ class CallExecutor:
         client_factory: ClientFactory,
         absent_keys: AbsentKeys,
         callers: CallerHosts,
+        default_cluster: DefaultCluster,
     ) -> None:
+        self._default_cluster = default_cluster
         self._config = config
         self._topology = topology
         self._context = context
@@ -340,17 +343,15 @@ class CallExecutor:
         return connect(spec, destination, clock=self._context.now, rng=rng)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
-        """Return the nodes named, or those of the first cluster that has the client's port."""
+        """Return the nodes named, or those of the cluster that the client is meant for."""
         if on is not None:
-            return [
-                self._node(target)
-                for target in await wait_for_nodes(on, self._topology, self._context)
-            ]
-        for nodes in (
-            [DEFAULT_NODES.get()] if DEFAULT_NODES.get() else self._topology.clusters.values()
-        ):
-            if fitting := served_by(client, nodes):
-                return fitting
+            targets = await wait_for_nodes(on, self._topology, self._context)
+            named = [self._node(target) for target in targets]
+            self._default_cluster.note(client, named)
+            return named
+        home = DEFAULT_NODES.get()
+        if fitting := served_by(client, home) if home else self._default_cluster.nodes_for(client):
+            return fitting
         raise CannotRun(
             f"no cluster of this scenario has the port {client.port!r} of client {client.name!r}"
         )

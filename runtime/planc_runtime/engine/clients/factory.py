@@ -317,11 +317,11 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
     with_port = having_port(nodes, client.port, lambda node: node.placement.ports)
     if client.port is None or not with_port:
         return with_port
-    kind = _program(with_port[0].service)
-    return [node for node in with_port if _program(node.service) == kind]
+    kind = program_of(with_port[0].service)
+    return [node for node in with_port if program_of(node.service) == kind]
 
 
-def _program(service: Service) -> object:
+def program_of(service: Service) -> object:
     """Return the identity of a service's program: its command up to the first option."""
     if service.python is not None and service.python not in STAND_INS:
         return service.folder, service.python

@@ -12,7 +12,7 @@ from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
-from planc_vocabulary.simulator_versions import MEETS_FAULTS, SEEKS_CONDITIONS
+from planc_vocabulary.simulator_versions import KEEPS_DAMAGE, MEETS_FAULTS, SEEKS_CONDITIONS
 
 _PROPERTIES = frozenset({"is_", "no_acknowledged_write_is_lost"})
 _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
@@ -36,6 +36,11 @@ def sends_volleys(config: ScenarioConfig) -> bool:
     return _is_at_least(MEETS_FAULTS, config) and measures <= _RECOVERY
 
 
+def keeps_damage(config: ScenarioConfig) -> bool:
+    """Return whether loads may change operations so that the damage of a fault stays visible."""
+    return _is_at_least(KEEPS_DAMAGE, config) and sends_volleys(config)
+
+
 def _is_at_least(wanted: int, config: ScenarioConfig) -> bool:
     version = simulator_version(config.declaration, config.options)
     return version is None or version >= wanted
@@ -52,7 +57,7 @@ def burst_shape(
     if spec.clients < 2 or not seeks_conditions(config) or (measured and not shows_races):
         return None
     is_current = _is_at_least(MEETS_FAULTS, config)
-    # Reads of fresh data would distort latency and staleness.
+    # Reads of fresh data would distort the other measures.
     reads_back = is_current and _MEASURES.intersection(names) <= _RECOVERY | ERROR_MEASURES
     shape = partial(BurstShape, measured=measured, chooses_kinds=is_current, reads_back=reads_back)
     if any(_reads_own_value(spec, name) for name in checked_flows):

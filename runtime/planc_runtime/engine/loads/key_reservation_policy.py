@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from planc_runtime.engine.loads.burst_policy import seeks_conditions
+from planc_runtime.engine.loads.burst_policy import keeps_damage, seeks_conditions
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -67,7 +67,7 @@ class ReservedKeys:
         spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))
         loads = (workload, *declared(body.__globals__, Workload))
         sharing = [each for each in loads if each.key_name == workload.key_name]
-        if _sends_tokens(spec) and any(map(_acquires, sharing)):
+        if _sends_tokens(spec) and any(_sends(each, "acquire") for each in sharing):
             spec = replace(spec, grants=self.oplog.grants.setdefault(workload.key_name, {}))
         if not (durable or _OF_DATA & expected) or self.reader_of(workload) is None:
             return spec
@@ -75,7 +75,16 @@ class ReservedKeys:
         first = self.first_reserved(workload) + run * _RANGE
         max_keys = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
-        return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
+        deletes = self.deletes_reserved_keys(workload)
+        last = first + _RANGE - 1
+        reservation = Reservation(first, last, durable or deletes, pause, deletes=deletes)
+        return replace(spec, reservation=reservation)
+
+    def deletes_reserved_keys(self, workload: Workload) -> bool:
+        """Return whether a load deletes some reserved keys, which a restart could bring back."""
+        kinds = fault_kinds_in(self.config.declaration.body)
+        restarts = not HEALED_BY_START.isdisjoint(kinds)
+        return restarts and keeps_damage(self.config) and _sends(workload, "delete")
 
     def key_prefix(self, workload: Workload) -> str:
         """Return the name of a workload's keys in this run.
@@ -146,7 +155,7 @@ def _sends_tokens(spec: LoadSpec) -> bool:
     return any(each.verb == "acquire" or "token" in each.roles for each in meanings)
 
 
-def _acquires(workload: Workload) -> bool:
+def _sends(workload: Workload, verb: str) -> bool:
     names = workload.mix or workload.client.operations
     operations = workload.client.operations
-    return any(name in operations and operations[name].meaning.verb == "acquire" for name in names)
+    return any(name in operations and operations[name].meaning.verb == verb for name in names)

@@ -19,6 +19,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.workloads.drive import drive
+from planc_runtime.workloads.fault_rules import FaultReader
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.unique_counter import UniqueCounter
@@ -47,6 +48,7 @@ class LoadWorker:
     start: asyncio.Barrier | None = None
     """The barrier at which a block waits until the clients of all its loads are connected."""
     volleys: Volleys | None = None
+    faults: FaultReader | None = None
     _homings: list[Homing] = field(default_factory=list, init=False)
 
     @property
@@ -119,4 +121,5 @@ class LoadWorker:
             until=until,
             homings=self._homings,
             volleys=self.volleys,
+            faults=self.faults,
         )

@@ -15,6 +15,7 @@ from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.burst_policy import burst_shape, seeks_conditions
 from planc_runtime.engine.loads.delivery_limit import delivery_limit
+from planc_runtime.engine.loads.fault_rule_policy import fault_rules, fault_state
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
@@ -123,10 +124,12 @@ class LoadRunner:
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
         spec = replace(spec, bursts=burst_shape(self.config, workload, spec, seconds))
+        spec = replace(spec, fault_rules=fault_rules(self.config, spec))
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
         worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
+        worker = replace(worker, faults=partial(fault_state, self.faults, self.volleys))
         await self.faults.extend_to_new_hosts()
         names = tuple(each.node for each in worker.endpoints)
         homes = [each for each in nodes if each.name in names[: spec.clients]]

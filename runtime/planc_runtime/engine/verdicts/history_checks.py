@@ -106,7 +106,10 @@ class HistoryChecks:
         if prop in OF_MESSAGES:
             verdict = unless_interrupted(verdict, self._history(wanted), self.faults.at_steps())
         passed = prop == "linearizable" and verdict.result is Result.PASSED
-        if passed and lacks_survivors(self._history(wanted), faults):
+        deleted = any(
+            map(self.final_reads.reserved_keys.deletes_reserved_keys, self.phases.workloads)
+        )
+        if passed and (deleted or lacks_survivors(self._history(wanted), faults)):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             await self.queue_drain.drain()
             verdict = check()

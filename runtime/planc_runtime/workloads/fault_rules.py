@@ -1,0 +1,151 @@
+"""Workload rules that keep the damage of a fault visible until an operation has looked at it."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Hashable
+from math import inf
+from statistics import median
+from typing import NamedTuple
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import SERVED
+from planc_runtime.workloads.operation_rules import (
+    GeneratedOperation,
+    Rule,
+    Substitute,
+    key_of,
+    with_key,
+)
+from planc_runtime.workloads.spec import LoadSpec
+from planc_vocabulary.operation_semantics import VALUES
+
+_CHALLENGES = 4
+"""The answered attempts to acquire a lock after which its holder may release it again."""
+_LATE = 4
+"""A write is late once it has taken this many times as long as usual."""
+_RETRY = 1.0
+"""Seconds within which a service is expected to repeat a write."""
+
+
+class FaultState(NamedTuple):
+    """The faults of a scenario at one moment."""
+
+    is_imminent: bool
+    is_active: bool
+    restart_edges: int
+    """The number of times that a restart has begun or ended."""
+
+
+FaultReader = Callable[[], FaultState]
+
+
+class FrozenKeys(Rule):
+    """Stops changing some keys that changed during a fault.
+
+    The next write would repair a replica or a cache that has missed such a change.
+    """
+
+    def __init__(self, spec: LoadSpec, faults: FaultReader) -> None:
+        self._faults = faults
+        self._most, self._per_fault = spec.keys.count // 2, max(1, spec.keys.count // 3)
+        self._changed: dict[Hashable, None] = {}
+        self._frozen: set[Hashable] = set()
+        self._open_key: Hashable = None
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if not _stores(op):
+            return op
+        if self._changed and not self._faults().is_active:
+            room = min(self._per_fault, self._most - len(self._frozen))
+            self._frozen.update([key for key in self._changed if key != self._open_key][:room])
+            self._changed.clear()
+        if key_of(op) in self._frozen:
+            return with_key(op, self._open_key)
+        self._open_key = key_of(op)
+        return op
+
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        if reply.succeeded and _stores(op) and self._faults().is_active:
+            self._changed[key_of(op)] = None
+
+
+class HeldLock(Rule):
+    """Keeps the first lock held when a restart begins or ends, until others have asked for it."""
+
+    def __init__(self, spec: LoadSpec, faults: FaultReader, substitute: Substitute) -> None:
+        self._faults, self._substitute = faults, substitute
+        self._locks = (None, f"{spec.keys.name or spec.name}-0")
+        self._restart_edges, self._challenges = faults().restart_edges, 0
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        state = self._faults()
+        if state.is_imminent or state.restart_edges > self._restart_edges:
+            self._restart_edges, self._challenges = state.restart_edges, _CHALLENGES
+        if self._challenges and op[0].meaning.verb == "release" and key_of(op) in self._locks:
+            return self._substitute("acquire", key_of(op), process)
+        return op
+
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        is_challenge = op[0].meaning.verb == "acquire" and key_of(op) in self._locks
+        if self._challenges and is_challenge and reply.reply_class in SERVED:
+            self._challenges -= 1
+
+
+class LateWrites(Rule):
+    """Reads and overwrites the key of a write that is late or unknown, and then leaves it alone.
+
+    A service that repeats a write after a lost response then restores a value that was replaced.
+    """
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self._clock = clock
+        self._durations: deque[float] = deque(maxlen=9)
+        self._in_flight: dict[int, tuple[float, Hashable]] = {}
+        self._key: Hashable = None
+        self._other_key: Hashable = None
+        self._until = -inf
+        self._verbs: list[str] = []
+        """The verbs of the next operations that go to the key, last first."""
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if self._in_flight and self._durations:
+            began, key = next(iter(self._in_flight.values()))
+            if self._clock() - began > _LATE * median(self._durations):
+                self._watch(key)
+        if self._verbs and op[0].meaning.verb == self._verbs[-1]:
+            self._verbs.pop()
+            return with_key(op, self._key)
+        return self.adjust_rival(op, process)
+
+    def _watch(self, key: Hashable) -> None:
+        if self._clock() >= self._until:
+            self._key, self._verbs, self._until = key, ["write", "read"], self._clock() + _RETRY
+
+    def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if op[0].meaning.verb != "write":
+            return op
+        if key_of(op) != self._key:
+            self._other_key = key_of(op)
+        elif self._clock() < self._until and self._other_key is not None:
+            op = with_key(op, self._other_key)
+        self._in_flight[process] = self._clock(), key_of(op)
+        return op
+
+    def replaced(self, process: int, successor: int) -> None:
+        self._in_flight.pop(process, None)
+
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        if (write := self._in_flight.pop(process, None)) is None:
+            return
+        if reply.succeeded:
+            self._durations.append(self._clock() - write[0])
+        elif reply.outcome is Outcome.UNKNOWN:
+            self._watch(write[1])
+
+
+def _stores(op: GeneratedOperation) -> bool:
+    meaning = op[0].meaning
+    changes = meaning.verb == "delete" or not VALUES.isdisjoint(meaning.roles)
+    return changes and meaning.key is not None

@@ -1,0 +1,53 @@
+"""A service whose defects show only if the load leaves the damage of a fault alone."""
+
+import asyncio
+
+from reference import Service, Status
+
+
+class Forgetful(Service):
+    def __init__(self, node):
+        super().__init__(node)
+        self.values, self.cache = {}, {}
+        for verb, key, value in self.recorded():
+            if verb == "put" or (verb == "lock" and not self.has("frees_locks")):
+                self.values[key] = value
+            elif not self.has("revives"):
+                self.values.pop(key, None)
+
+    async def on_read(self, key):
+        return self.values.get(key)
+
+    async def on_write(self, key, value):
+        self.record("put", key, value)
+        self.values[key] = value
+        if not (self.has("misses_updates") and 1 < self.elapsed() < 2):
+            self.cache[key] = value
+        if self.has("repeats") and self.requests >= 50 and not self._exposed:
+            self.expose()
+            await asyncio.sleep(0.3)
+            self.record("put", key, value)
+            self.values[key] = value
+
+    async def on_cached(self, key):
+        return self.cache.get(key)
+
+    async def on_delete(self, key):
+        self.record("delete", key, None)
+        self.values.pop(key, None)
+
+    async def on_acquire(self, key, owner):
+        if key in self.values:
+            return Status(409)
+        self.record("lock", key, owner)
+        self.values[key] = owner
+        return None
+
+    async def on_release(self, key, owner):
+        if self.values.get(key) != owner:
+            return Status(409)
+        return await self.on_delete(key)
+
+
+async def main(node):
+    await Forgetful(node).run()

@@ -1,0 +1,69 @@
+"""A load does not repair what a fault has damaged before an operation has seen it."""
+
+import pytest
+
+from .families.plans import plan
+from .runner import run_plan
+
+pytestmark = pytest.mark.process
+
+CLIENT = """read(k) GET "/read/{k}" returns json.value
+  cached(k) GET "/cached/{k}" returns json.value
+  write(k, v) PUT "/write/{k}" json { value: v }
+  delete(k) DELETE "/delete/{k}"
+  acquire(k, owner) POST "/acquire/{k}" json { owner: owner }
+  release(k, owner) POST "/release/{k}" json { owner: owner }"""
+RESTART = "run traffic for 4s { at 2s restart n1 }\n expect history is"
+EACH = "for each acknowledged api.write within 1s"
+AGREES = f"""run traffic for 4s {{ at 900ms skew n1 by 1s for 1200ms }}
+  expect call api.cached(k) agrees with call api.read(k) {EACH}"""
+CASES = {
+    "revives": (1, "write 85%, read 5%, delete 10%", f"{RESTART} linearizable"),
+    "frees_locks": (1, "acquire 50%, release 50%", f"{RESTART} mutually-exclusive"),
+    "misses_updates": (4, "write 50%, read 50%", AGREES),
+    "repeats": (8, "write 60%, read 40%", f"{RESTART} linearizable"),
+}
+
+
+def verdict(project, behaviour, defect, seed):
+    keys, mix, body = CASES[defect]
+    text = plan(
+        "forgetful", CLIENT, f"rate 50/s\n clients 4\n keys {keys} uniform\n mix {mix}", body
+    )
+    text = text.replace("$behaviour", behaviour).replace("$expectations", "")
+    folder = project / f"{behaviour}{seed}"
+    folder.mkdir()
+    return run_plan(folder, text, seed=seed).summary.verdict
+
+
+@pytest.mark.parametrize("defect", CASES)
+def test_the_defect_fails_and_the_healthy_service_passes(tmp_path, defect):
+    assert verdict(tmp_path, "healthy", defect, 1) == "passed"
+    assert [verdict(tmp_path, defect, defect, seed) for seed in (4, 5, 6)] == ["failed"] * 3
+
+
+TWO_SERVICES = """
+service other {
+  python "contended:main"
+  env    BEHAVIOUR = "healthy"
+  ports  http 8000
+}
+cluster first { nodes 1 of other as o }
+"""
+
+
+@pytest.mark.parametrize("known_from", ["workload", "call", "nothing"])
+def test_a_call_without_nodes_goes_to_the_service_of_its_client(tmp_path, known_from):
+    client = "api" if known_from == "workload" else "second"
+    earlier = 'call second.read("a") on n1' if known_from == "call" else ""
+    body = f"""wait until ready(first) and ready(store) within 5s
+      {earlier}
+      expect call {client}.read("a") has value == none"""
+    second = f"client second over http on port http {{\n {CLIENT}\n}}"
+    text = plan("forgetful", CLIENT, "mix read 100%", body, declarations=second)
+    text = text.replace("$behaviour", "healthy").replace("$expectations", "")
+
+    summary = run_plan(tmp_path, text.replace("service ref", f"{TWO_SERVICES}service ref")).summary
+
+    assert summary.verdict == ("failed" if known_from == "nothing" else "passed"), summary.because
+    assert any("`on store`" in each for each in summary.remarks) == (known_from == "nothing")
