@@ -6,8 +6,7 @@ It needs Go, and builds Porcupine from the module proxy in a temporary folder. U
 otherwise, histories are valid and each value is written once. Both sides have the history in memory
 before timing starts. Times are CPU time. Porcupine may use all cores, and is stopped after
 `--limit` seconds or at 6 GiB. Memory is the peak that checking adds to the history. Each figure is
-the median of three runs, and planc uses a new process for each history. `--write` puts the table
-into docs/performance.md.
+the median of three runs, and planc uses a new process for each history.
 """
 
 from __future__ import annotations
@@ -29,7 +28,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1]))
 sys.path.insert(0, str(Path(__file__).parent))
 
-from tables import put
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
@@ -72,7 +70,6 @@ def main() -> None:
     parser.add_argument("--sizes", type=int, nargs="+", default=[10_000, 100_000, 1_000_000])
     parser.add_argument("--limit", type=int, default=20, help="seconds for Porcupine")
     parser.add_argument("--only", default="", help="histories whose name contains this")
-    parser.add_argument("--write", action="store_true", help="put the table into the docs")
     parser.add_argument("--judge", nargs=3, metavar=("NAME", "SIZE", "PATH"), help="used inside")
     options = parser.parse_args()
     if options.judge:
@@ -88,8 +85,6 @@ def main() -> None:
         for size in options.sizes:
             for name in (name for name in SHAPES if options.only in name):
                 say(row(name, size, path, porcupine, options.limit), table)
-    if options.write:
-        put(Path(__file__).name, table)
 
 
 def say(line: str, table: list[str]) -> None:

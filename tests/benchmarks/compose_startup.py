@@ -1,10 +1,10 @@
 """Benchmark of the start-up of Compose stacks, compared with `docker compose up --wait`.
 
-    sudo python tests/benchmarks/compose_startup.py [--rounds 5] [--stack NAME] [--write]
+    sudo python tests/benchmarks/compose_startup.py [--rounds 5] [--stack NAME]
 
 It starts a private engine with a bridge, unless the one that PLANC_ENGINE names is running.
 Docker Compose is `docker-compose` on the PATH, or the program that PLANC_DOCKER_COMPOSE names. The
-sides alternate, and medians are compared. `--write` puts the table into docs/performance.md.
+sides alternate, and medians are compared.
 """
 
 from __future__ import annotations
@@ -24,7 +24,6 @@ from typing import NamedTuple
 
 ROOT = Path(__file__).parents[2]
 SUITE = ROOT / "plans/compose"
-PAGE = ROOT / "docs/performance.md"
 COMPOSE = os.environ.get("PLANC_DOCKER_COMPOSE", "docker-compose")
 CACHE = "  cache{0}:\n    image: planc.invalid/redis\n    pull_policy: never\n"
 PROBE = "    healthcheck: {test: [CMD, redis-cli, ping], interval: 1s}\n"
@@ -61,7 +60,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--stack", action="append", choices=STACKS)
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     if shutil.which(COMPOSE) is None:
         sys.exit(f"there is no {COMPOSE}; set PLANC_DOCKER_COMPOSE to its path")
@@ -70,10 +68,6 @@ def main() -> None:
         rows = [_row(STACKS[name], options.rounds) for name in options.stack or STACKS]
     table = HEADER + "".join(rows)
     print(f"{table}load average: {os.getloadavg()[0]:.1f}")
-    if options.write:
-        before, header, rest = PAGE.read_text("utf-8").partition(HEADER)
-        assert header, f"{PAGE} has no such table"
-        PAGE.write_text(before + table + rest[rest.index("\n\n") + 1 :], "utf-8")
 
 
 @contextlib.contextmanager

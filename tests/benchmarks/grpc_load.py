@@ -1,6 +1,6 @@
 """Benchmark of the gRPC load beside k6, which alternate against the same Go server.
 
-    unshare -n sh -c "ip link set lo up; python tests/benchmarks/grpc_load.py --write"
+    unshare -n sh -c "ip link set lo up; python tests/benchmarks/grpc_load.py"
 
 It needs Go and k6 on the PATH. Build the server once with a network: `go build -o /dev/null .` in
 tests/grpc_clients/server. Each tool has 32 connections and one thread, sends the same unary call
@@ -19,7 +19,6 @@ from pathlib import Path
 from typing import Any
 
 from load import CONNECTIONS, HOST, Speed, by_planc, run
-from tables import put
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
@@ -78,7 +77,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=5.0)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--write", action="store_true", help="update docs/performance.md")
     given = parser.parse_args()
     tools = {"planc": with_planc, "k6": with_k6}
     with tempfile.TemporaryDirectory() as folder, go_server(build_go_server(Path(folder))) as port:
@@ -93,8 +91,6 @@ def main() -> None:
         rate, p99, cost = map(statistics.median, zip(*speeds, strict=True))
         table.append(f"| {name} | {rate:,.0f}/s | {p99:.1f} | {cost:.0f} |")
     print("\n".join(table))
-    if given.write:
-        put("grpc_load.py", table)
 
 
 if __name__ == "__main__":

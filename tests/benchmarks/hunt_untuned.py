@@ -1,6 +1,6 @@
 """Benchmark of `planc hunt` on planted bugs that its strategies were not tuned on.
 
-    python tests/benchmarks/hunt_untuned.py [--write] [--plan NAME ...]
+    python tests/benchmarks/hunt_untuned.py [--plan NAME ...]
 
 Each bug gets five hunts with the strategies and five with plain random schedules, without any
 settings. The budget counts schedules, so the result does not depend on the host's speed. A failure
@@ -20,8 +20,6 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
-
-from tables import put
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
@@ -54,7 +52,6 @@ def main() -> None:
     parser.add_argument("--plan", nargs="*", help="hunt only the plans with these names")
     parser.add_argument("--into", type=Path, default=Path("build/untuned-hunts"))
     parser.add_argument("--processes", type=int, default=2)
-    parser.add_argument("--write", action="store_true", help="update docs/performance.md")
     options = parser.parse_args()
     options.into.mkdir(parents=True, exist_ok=True)
     jobs = [
@@ -66,8 +63,6 @@ def main() -> None:
     with ProcessPoolExecutor(options.processes) as pool:
         table = list(rows(list(pool.map(measure, *zip(*jobs, strict=True)))))
     print("\n".join(table))
-    if options.write:
-        put("tests/benchmarks/hunt_untuned.py", table)
 
 
 def measure(plan: str, bug: str, stored: Path) -> dict[str, Any]:

@@ -1,9 +1,9 @@
 """Benchmark of the test network, compared with other ways to build networks and inject faults.
 
-    python tests/benchmarks/lab.py [--rounds 5] [--toxiproxy PROGRAM] [--write]
+    python tests/benchmarks/lab.py [--rounds 5] [--toxiproxy PROGRAM]
 
-The sides alternate, so that a busy host slows all of them, and medians are compared. `--write` puts
-the tables into docs/performance.md. It needs root, `ip` (iproute2) and `nft` (nftables). Install
+The sides alternate, so that a busy host slows all of them, and medians are compared.
+It needs root, `ip` (iproute2) and `nft` (nftables). Install
 Toxiproxy with `go install github.com/Shopify/toxiproxy/v2/cmd/server@latest`. Containers are
 compared if an engine is running. A missing peer is reported and left out.
 """
@@ -16,13 +16,11 @@ import shutil
 import statistics
 import sys
 from collections.abc import Callable, Iterable, Sequence
-from pathlib import Path
 
 from network import schedule, sides, topology, traffic
 from network.processes import apart
 from network.sides import DELAY, Side
 
-PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 TITLE = "## Test network"
 HOSTS = 6
 
@@ -35,7 +33,7 @@ def main() -> None:
         sys.exit("it takes root: the sides are made in namespaces of this machine")
     parts = [
         TITLE,
-        "`python tests/benchmarks/lab.py --write` runs as root, on both cores.",
+        "`python tests/benchmarks/lab.py` runs as root, on both cores.",
         *topologies(options.rounds),
         *partitions(options.rounds),
         *pairs(options.rounds, options.toxiproxy),
@@ -43,8 +41,6 @@ def main() -> None:
     ]
     text = "\n\n".join(parts) + "\n"
     print(text)
-    if options.write:
-        _put(text)
 
 
 def topologies(rounds: int) -> Iterable[str]:
@@ -196,27 +192,10 @@ def _table(head: Row, rows: Iterable[Row], right: int) -> str:
     return "\n".join(f"| {' | '.join(map(str, row))} |" for row in (head, lines, *rows))
 
 
-def _put(text: str) -> None:
-    """Replace the section of the page, or add it."""
-    page = PAGE.read_text("utf-8")
-    if TITLE not in page:
-        PAGE.write_text(page.rstrip("\n") + "\n\n" + text, "utf-8")
-        return
-    before, _, rest = page.partition(TITLE)
-    kept = _after(rest)
-    PAGE.write_text(before + text + "\n" + kept, "utf-8")
-
-
-def _after(rest: str) -> str:
-    _, mark, following = rest.partition("\n## ")
-    return mark.lstrip("\n") + following
-
-
 def _options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--toxiproxy", default=shutil.which("toxiproxy-server"))
-    parser.add_argument("--write", action="store_true", help="put the tables into the docs")
     return parser.parse_args()
 
 

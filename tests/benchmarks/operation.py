@@ -1,6 +1,6 @@
 """Benchmark of planc's own time and memory per workload operation.
 
-    python tests/benchmarks/operation.py --write
+    python tests/benchmarks/operation.py
 
 Responses come from memory, which excludes the server and the kernel. Operations are timed in groups
 of a hundred. The fastest tenth counts, because other work on the host can only slow them.
@@ -21,7 +21,6 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from load import CONNECTIONS, HTTP, REDIS
-from tables import put
 
 from planc_runtime.clients import ClientSpec, Endpoint, connect, tcp_connection
 from planc_runtime.engine.clients.factory import _operation as bound
@@ -114,7 +113,6 @@ def resident() -> int:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--count", type=int, default=1_000_000, help="of operations")
-    parser.add_argument("--write", action="store_true", help="put the table into the docs")
     options = parser.parse_args()
     rows = [
         "| planc's own share of an operation | µs | bytes retained |",
@@ -124,8 +122,6 @@ def main() -> None:
         spent, left = asyncio.run(measure(over, operations, options.count))
         rows.append(f"| {'HTTP' if over == 'http' else 'Redis'} | {spent:.1f} | {left:.0f} |")
     print("\n".join(rows))
-    if options.write:
-        put("tests/benchmarks/operation.py", rows)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Benchmark of the send lag that an open loop reports.
 
-    unshare -n sh -c "ip link set lo up; python tests/benchmarks/punctual.py --write"
+    unshare -n sh -c "ip link set lo up; python tests/benchmarks/punctual.py"
 
 It needs Go and root. This process and the server get priority over all others, so that only planc's
 own lag is measured. The rates are low, and leave most of the CPU to other work.
@@ -17,7 +17,6 @@ import tempfile
 from pathlib import Path
 
 from load import HOST, HTTP, driven, serving
-from tables import put
 
 RATES = 250, 500, 1000
 PORT = 8125
@@ -33,7 +32,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=1.0, help="of each turn")
     parser.add_argument("--runs", type=int, default=5, help="of each rate; their medians count")
-    parser.add_argument("--write", action="store_true", help="put the table into the docs")
     options = parser.parse_args()
     rows = [
         "| send lag, ms | p50 | p90 | p99 |",
@@ -49,8 +47,6 @@ def main() -> None:
                 found = map(statistics.median, zip(*turns, strict=True))
                 rows.append(f"| {rate:,}/s | " + " | ".join(f"{each:.2f}" for each in found) + " |")
     print("\n".join(rows))
-    if options.write:
-        put("tests/benchmarks/punctual.py", rows)
 
 
 if __name__ == "__main__":

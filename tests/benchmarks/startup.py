@@ -1,8 +1,8 @@
 """Benchmark of the start-up of real three-node clusters, compared with starting them by hand.
 
-    python tests/benchmarks/startup.py [--rounds 5] [--docker] [--write]
+    python tests/benchmarks/startup.py [--rounds 5] [--docker]
 
-The sides alternate, and medians are compared. `--write` puts the table into docs/performance.md.
+The sides alternate, and medians are compared.
 `--docker` adds containers if an engine is running.
 """
 
@@ -17,7 +17,6 @@ from typing import TypeVar
 
 from servers import by_hand, by_planc
 
-PAGE = Path(__file__).parents[2] / "docs" / "performance.md"
 TITLE = "## Start-up of real clusters"
 WORDS = """
 *By hand* starts the same programs with the same settings on 127.0.77.N, and waits for the same
@@ -42,20 +41,17 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--docker", action="store_true")
-    parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
     backends = ["local", *(["docker"] if options.docker else [])]
     text = "\n\n".join(
         [
             TITLE,
-            "`python tests/benchmarks/startup.py --docker --write`: seconds.",
+            "`python tests/benchmarks/startup.py --docker`: seconds.",
             "\n".join(table(options.rounds, backends)),
             WORDS,
         ]
     )
     print(text)
-    if options.write:
-        _put(text)
 
 
 def table(rounds: int, backends: list[str]) -> list[str]:
@@ -86,14 +82,6 @@ def table(rounds: int, backends: list[str]) -> list[str]:
 def _apart(what: Callable[[Path], T]) -> T:
     with tempfile.TemporaryDirectory(prefix="planc-startup-") as folder:
         return what(Path(folder))
-
-
-def _put(text: str) -> None:
-    """Replace the section of the page, or add it at its end."""
-    before, _, rest = PAGE.read_text("utf-8").partition(TITLE)
-    _, mark, following = rest.partition("\n## ")
-    after = f"\n\n{mark.strip()} {following}" if mark else "\n"
-    PAGE.write_text(f"{before.rstrip()}\n\n{text}{after}", "utf-8")
 
 
 if __name__ == "__main__":

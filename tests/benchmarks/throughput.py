@@ -1,6 +1,6 @@
 """Benchmark of this checkout against an earlier commit: simulation, `local` runs and real hunts.
 
-    python tests/benchmarks/throughput.py COMMIT [--only sim|local|hunt] [--write]
+    python tests/benchmarks/throughput.py COMMIT [--only sim|local|hunt]
 
 It takes about four minutes, and needs etcd and an idle host. Both versions run the earlier commit's
 plans and services, so that only planc differs. The benchmark fails if a seed's history differs.
@@ -23,7 +23,6 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from scenarios import ROOT, SCENARIOS, Side, import_path
-from tables import put
 
 from planc_runtime.linux.process import procfs
 
@@ -42,10 +41,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("commit", help="the earlier version")
     parser.add_argument("--only", choices=("sim", "local", "hunt"))
-    parser.add_argument("--write", action="store_true", help="update docs/performance.md")
     options = parser.parse_args()
-    if options.write and options.only:
-        parser.error("--write needs all measurements")
     title = f"measure, at a load average of {os.getloadavg()[0]:.1f}"
     table = [f"| {title} | {options.commit} | this version | ratio |", "| --- |" + " ---: |" * 3]
     print(*table, sep="\n")
@@ -56,8 +52,6 @@ def main() -> None:
         for line in measure(versions, Path(folder), options.only):
             print(line, flush=True)
             table.append(line)
-    if options.write:
-        put("tests/benchmarks/throughput.py", table)
 
 
 def measure(versions: Versions, folder: Path, only: str | None) -> Iterator[str]:
