@@ -74,7 +74,7 @@ mark "b"
 ELSEWHERE = {
     "call, http, exec, python": "commands need real processes: plans/toolbox",
     "appears": "two services: plans/guarantees",
-    "agrees": "two services: plans/guarantees",
+    "agrees with": "two services: plans/guarantees",
     "byzantine faults": "nodes with hooks: plans/faults",
     "faults of pods": "pods: plans/kubernetes",
     "roll out": "pods: plans/kubernetes",

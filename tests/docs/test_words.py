@@ -41,19 +41,19 @@ def test_every_measure_is_documented() -> None:
 
 
 def test_every_window_is_documented() -> None:
-    documented = [cell.partition(' "')[0] for cell in first_cells("measures.md", "Windows")]
+    documented = [cell.partition(' "')[0] for cell in first_cells("expectations.md", "Windows")]
 
     assert sorted(documented) == sorted(WINDOWS)
 
 
 def test_every_function_is_documented() -> None:
-    documented = {cell.partition("(")[0] for cell in first_cells("functions.md", "Functions")}
+    documented = {cell.partition("(")[0] for cell in first_cells("expressions.md", "Functions")}
 
     assert documented == set(FUNCTIONS)
 
 
 def test_every_field_of_nodes_and_mocks_is_named() -> None:
-    text = (PAGES / "functions.md").read_text("utf-8")
+    text = (PAGES / "expressions.md").read_text("utf-8")
     rows = {line.split(" | ")[0]: line for line in text.splitlines() if line.startswith("| a ")}
     fields = {of: set(re.findall(r"`(\w+)`", row)) for of, row in rows.items()}
 

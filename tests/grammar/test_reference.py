@@ -10,10 +10,11 @@ import pytest
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc.syntax.lexer import LITERALS
-from planc_grammar.reference import Entry, read_pages, render_all
+from planc_grammar.reference import Entry, marked_pages, read_pages, render, renewed
 
 FOLDER = Path(__file__).parents[2] / "docs" / "reference"
-MARK = "python -m planc_grammar.reference -->"
+WRITTEN_BY_HAND = {"cookies", "flow", "dialogue", "subscribers", "measures"}
+"""Entries that only summarize a topic which the manual describes in full."""
 ENTRIES = [entry for page in read_pages() for entry in page.entries]
 
 
@@ -26,12 +27,16 @@ def test_example_parses(entry: Entry) -> None:
 
 
 def test_pages_are_up_to_date() -> None:
-    expected = render_all()
+    for path, text in marked_pages(FOLDER).items():
+        assert text == renewed(text), f"{path.name}: make renew"
 
-    made = [path.name for path in FOLDER.glob("*.md") if MARK in path.read_text("utf-8")]
-    assert sorted(expected) == sorted(made)
-    for name, text in expected.items():
-        assert (FOLDER / name).read_text("utf-8") == text, "python -m planc_grammar.reference"
+
+def test_every_entry_is_in_the_manual_once() -> None:
+    manual = "".join(marked_pages(FOLDER).values())
+
+    counts = {entry.title: manual.count(render(entry)) for entry in ENTRIES}
+
+    assert counts == {title: int(title not in WRITTEN_BY_HAND) for title in counts}
 
 
 def test_every_keyword_appears_in_an_example() -> None:

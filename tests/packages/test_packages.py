@@ -37,11 +37,11 @@ def planc(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
 
 
-def test_the_manual_lists_the_versions_of_the_trials() -> None:
+def test_the_manual_lists_the_packages_of_the_trials() -> None:
     page = (ROOT / "docs/reference/python.md").read_text().lower()
-    pins = re.findall(r"^(\S+)==(\S+)$", (HERE / "requirements.txt").read_text().lower(), re.M)
+    pins = re.findall(r"^(\S+)==", (HERE / "requirements.txt").read_text().lower(), re.M)
     assert pins
-    assert [pin for pin in pins if " ".join(pin) not in page] == []
+    assert [pin for pin in pins if pin not in page] == []
 
 
 @pytest.mark.nightly

@@ -1,7 +1,7 @@
 """Comparison of two versions of a JSON Schema, which decides whether the new one accepts more or
 fewer values.
 
-The keywords are those that plans can use (docs/reference/functions.md). A schema is a record of
+The keywords are those that plans can use (docs/reference/expressions.md). A schema is a record of
 keywords, a type name, or a record of required properties.
 """
 

@@ -20,6 +20,8 @@ from pathlib import Path
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
+from planc_grammar.reference import read_pages
+
 ROOT = Path(__file__).parents[3]
 GENERATED = re.compile("<!-- Made from |This page is made from")
 """The marker of a generated page, whose examples its generator's tests run."""
@@ -58,7 +60,13 @@ def pages() -> dict[str, list[Block]]:
     """Return the blocks of every page that was written by hand, by the page's path."""
     files = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
     texts = {str(file.relative_to(ROOT)): file.read_text("utf-8") for file in files}
-    return {page: read(page, text) for page, text in texts.items() if not GENERATED.search(text)}
+    # The grammar's examples have their own tests, which know the context of each.
+    examples = {"\n".join(entry.example) + "\n" for each in read_pages() for entry in each.entries}
+    return {
+        page: [block for block in read(page, text) if block.text not in examples]
+        for page, text in texts.items()
+        if not GENERATED.search(text)
+    }
 
 
 def read(page: str, text: str) -> list[Block]:
