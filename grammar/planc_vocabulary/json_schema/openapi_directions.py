@@ -20,6 +20,7 @@ def for_direction(top: Shape, direction: Direction) -> Shape:
     """Return a schema for one direction, in which the properties of the other are not required.
 
     A server may ignore a `readOnly` property in a request, so any value of it is accepted there.
+    A response may have a `writeOnly` property, since frameworks send masked secrets under its name.
     """
     definitions = top.get("$defs", {})
 
