@@ -128,5 +128,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(
         "python -m planc_grammar.reference", description="Update the language reference."
     )
-    parser.add_argument("folder", type=Path, help="the directory of the pages, such as docs/reference")
+    parser.add_argument("folder", type=Path, help="the pages, such as docs/reference")
     main(parser.parse_args().folder)
