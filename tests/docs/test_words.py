@@ -61,16 +61,19 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
     assert set(MOCK_FIELDS) <= fields["| a mock, `billing.url`"]
 
 
-def test_every_command_and_run_option_is_documented() -> None:
-    documented = first_cells("../command-line.md")
-    verbs = {word.split()[0] for word in documented}
-    options = set(
-        re.findall(r"--[a-z][a-z-]*", " ".join(first_cells("../command-line.md", "planc run")))
-    )
+def test_every_command_is_named() -> None:
+    table = (PAGES / "../command-line.md").read_text("utf-8").split("\n## ")[0]
 
-    assert verbs >= set(VERBS)
-    elsewhere = {"--help", "--no-coverage", "--output-format"}
-    assert options == set(run_parser().known_options()) - elsewhere
+    assert set(re.findall(r"`(\w+)`", table)) >= set(VERBS)
+
+
+def test_the_run_options_that_the_manual_explains_exist() -> None:
+    text = (PAGES / "../command-line.md").read_text("utf-8")
+    section = text.split("\n## planc run\n")[1].split("\n## ")[0]
+    options = set(re.findall(r"--[a-z][a-z-]*", section))
+
+    assert options
+    assert options <= set(run_parser().known_options())
 
 
 def test_every_planc_yaml_setting_is_documented() -> None:

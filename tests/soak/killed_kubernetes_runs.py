@@ -1,6 +1,6 @@
 """Measurement of how long faults outlive a run on Kubernetes that is killed with SIGKILL.
 
-    python -m tests.soak.killed_kubernetes_runs [--runs 20] [--seed 1] [--write]
+    python -m tests.soak.killed_kubernetes_runs [--runs 20] [--seed 1]
 
 Each run adopts five pods and injects seven faults, one per second, that would last two minutes. At
 a random moment it kills the command, the runner pod, or both. An independent check then repeats
@@ -34,7 +34,6 @@ from support.kubernetes_runs import PLANC, load_runner_image
 LIMIT, PATIENCE = 30.0, 90.0
 KILL_WINDOW = 8.0
 """The kill comes within this many seconds after the first fault."""
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "kubernetes-faults.md"
 VICTIMS = ("command", "runner pod", "both")
 PLAN = """\
 plan "Faults that outlast their run"
@@ -142,21 +141,10 @@ class Experiment:
         self._kubectl("delete", "pods", "-l", f"{COMPONENT_LABEL}=runner")
 
 
-def add_row(times: list[float], in_time: int, load: float) -> None:
-    """Append to the page's last table. No attempt replaces an earlier one."""
-    before, _, after = PAGE.read_text().rpartition(" |\n")
-    row = (
-        f"| later, at a load average of {load:.0f} | {in_time} of {len(times)} "
-        f"| {statistics.median(times):.1f} s | {max(times):.1f} s |"
-    )
-    PAGE.write_text(f"{before} |\n{row}\n{after}")
-
-
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--runs", type=int, default=20)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--write", action="store_true", help="add a row to the manual's table")
     options = parser.parse_args()
     try:
         cluster, random, times = require_cluster(), Random(options.seed), []
@@ -184,8 +172,6 @@ def main() -> int:
         f"{in_time} of {len(times)} runs were free of faults within {LIMIT:g} s; "
         f"median {statistics.median(times):.1f} s, maximum {max(times):.1f} s"
     )
-    if options.write:
-        add_row(times, in_time, os.getloadavg()[1])
     return int(in_time < len(times))
 
 

@@ -20,10 +20,11 @@ _INTRODUCTION = """\
 <!-- Made from compiler/planc/lint/rules: python -m planc.lint.reference docs/reference -->
 
 `planc lint` warns about plans that are valid but weak or suspicious. It never runs or imports
-anything that a plan names. The command-line reference lists
-[its options](../command-line.md#planc-lint), and `planc explain RULE` describes one rule.
+anything that a plan names. Warnings make the exit status 1, but notes do not. `planc explain RULE`
+describes one rule.
 
-To accept a finding, add an `allow` with a reason to the scenario or to the top of the file:
+To accept a finding, add an `allow` with a reason to the scenario or to the top of the file. An
+`allow` that suppresses nothing is itself reported.
 
     scenario "the vote that was cast twice" {
       allow fixed-seed "the schedule that found it"

@@ -35,10 +35,12 @@ class Support(NamedTuple):
     fit: Fidelity
     means: str
     """The mechanism and how it differs from a real fault, or the reason why it is not possible."""
+    limit: str = ""
+    """What an exact mechanism does not reach. The manual lists it."""
 
 
-def exact(means: str) -> Support:
-    return Support("exact", means)
+def exact(means: str, limit: str = "") -> Support:
+    return Support("exact", means, limit)
 
 
 def approximate(means: str) -> Support:

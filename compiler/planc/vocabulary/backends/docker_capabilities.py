@@ -18,7 +18,7 @@ _SUPPORT: dict[str, Support] = {
     ),
     "probe": exact("read from /proc for all processes of the container"),
     "throttle_cpu": exact(
-        "CPU quota of the container's control group; the minimum is 1 % of a core"
+        "CPU quota of the container's control group", "the minimum is 1 % of a core"
     ),
 }
 

@@ -16,18 +16,22 @@ class EffectCounter(NamedTuple):
     counted: str
     caveat: str = ""
     """The backends or modes on which the counter is missing or differs."""
+    is_evident: bool = False
+    """Whether applying the fault is its effect."""
 
 
 def self_evident(what: str) -> EffectCounter:
-    return EffectCounter("", f"{what}, so applying the fault is its effect")
+    return EffectCounter("", f"{what}, so applying the fault is its effect", is_evident=True)
 
 
 _PACKETS = "packets that were {}"
+_CHUNKS = "the mode `redirect` counts chunks of TCP streams"
 _NODE_EXITED = self_evident("the node has exited")
 _CLOCK = EffectCounter(
     "reads of the wall clock",
-    "only on sim; elsewhere, programs read the clock without a system call. A program that never "
-    "reads its clock is not affected, and the scenario can pass",
+    "reads of the clock are counted only on `sim`, because real programs need no system call for "
+    "them; elsewhere, a program that never reads its clock is not affected, and the scenario can "
+    "pass",
 )
 
 EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
@@ -37,11 +41,9 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "stop": _NODE_EXITED,
     "restart": self_evident("the node runs again"),
     "pause": self_evident("the node is frozen"),
-    "signal": EffectCounter("", "the reaction to a signal is up to the node"),
-    "partition": EffectCounter(
-        _PACKETS.format("cut off"), "in the mode redirect, chunks of TCP streams"
-    ),
-    "slow": EffectCounter(_PACKETS.format("late"), "in the mode redirect, chunks of TCP streams"),
+    "signal": EffectCounter("", "nothing is counted, because the reaction is up to the node"),
+    "partition": EffectCounter(_PACKETS.format("cut off"), _CHUNKS),
+    "slow": EffectCounter(_PACKETS.format("late"), _CHUNKS),
     "drop": EffectCounter(_PACKETS.format("dropped")),
     "duplicate": EffectCounter(_PACKETS.format("doubled")),
     "reorder": EffectCounter(_PACKETS.format("overtaken")),
@@ -51,9 +53,7 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "cut": EffectCounter("connection endpoints that were reset"),
     "skew": _CLOCK,
     "jump": _CLOCK,
-    "drift": EffectCounter(
-        "reads of the clock, and timers that depend on it", "only on sim; see `skew`"
-    ),
+    "drift": EffectCounter("reads of the clock, and timers that depend on it", _CLOCK.caveat),
     "fill_disk": EffectCounter("writes that were refused, and queries for free space"),
     "slow_disk": EffectCounter("syncs that were delayed"),
     "fail_fsync": EffectCounter("syncs that failed"),
@@ -64,7 +64,7 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "exhaust_files": EffectCounter("calls that could not get a file descriptor"),
     "fail_names": EffectCounter(
         "name lookups that failed",
-        "only on sim; elsewhere, a node reads a hosts file, and those reads are not counted",
+        "lookups are counted only on `sim`, because a real node reads a hosts file",
     ),
 }
 """One entry for each capability that is a fault."""

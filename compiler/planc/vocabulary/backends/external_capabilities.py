@@ -28,10 +28,13 @@ EXTERNAL = Backend(
                     ("probe", "at_step", "ipv6", "multicast", "retransmit"),
                     impossible("planc knows only the address of a server"),
                 ),
-                "crash": approximate("the service's hook `crash` and its undo"),
-                "stop": approximate("the service's hook `stop` and its undo"),
-                "restart": approximate("the service's hook `restart`, or else its hook `stop`"),
-                "pause": approximate("the service's hook `pause` and its undo"),
+                **dict.fromkeys(
+                    ("crash", "stop", "pause"),
+                    approximate("the service's hook of that name runs, and later its undo"),
+                ),
+                "restart": approximate(
+                    "the service's hook `restart` runs, or else its hook `stop`"
+                ),
             },
         ),
     ),

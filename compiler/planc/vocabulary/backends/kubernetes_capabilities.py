@@ -12,7 +12,7 @@ from planc.vocabulary.backends.capability_types import (
     impossible,
 )
 
-_RELEASES = "only for a cluster with `statefulset`, `deployment` or `selector`"
+_RELEASES = "the cluster needs `statefulset`, `deployment` or `selector`"
 _QUEUE = "an agent in the pod takes the packets from the kernel and {}"
 
 _SUPPORT: dict[str, Support] = {
@@ -26,13 +26,13 @@ _SUPPORT: dict[str, Support] = {
     "pause": exact("all threads of the container are stopped"),
     "signal": exact("the signal goes to the first process of the container"),
     "probe": impossible("the runner pod cannot see the processes of other pods"),
-    "delete_pod": exact(f"the pod is deleted with its own grace period; {_RELEASES}"),
-    "evict": exact(f"the eviction API, which respects disruption budgets; {_RELEASES}"),
+    "delete_pod": exact("the pod is deleted with its own grace period", _RELEASES),
+    "evict": exact("the eviction API, which respects disruption budgets", _RELEASES),
     "drain": approximate(
         "the Kubernetes node is cordoned, but only the scenario's own pods are evicted from it; "
         f"it needs `--allow-drain`; {_RELEASES}"
     ),
-    "rollout": exact(f"the StatefulSet or Deployment replaces its pods; {_RELEASES}"),
+    "rollout": exact("the StatefulSet or Deployment replaces its pods", _RELEASES),
     "partition": exact("packet filters at both ends of a link, which also hold through Services"),
     "slow": exact(_QUEUE.format("delays them")),
     "drop": exact(_QUEUE.format("drops a share of them")),

@@ -25,19 +25,20 @@ _PROCESSES = {
     "probe": exact("read from /proc for all processes of the node"),
     **WITHOUT_PODS,
 }
-_CLOCKS = {
-    "skew": exact(
-        "the vDSO is patched in the memory of each process (x86-64, wall clock only); programs "
-        "that a node executes later are patched within a quarter of a second"
+_CLOCKS = dict.fromkeys(
+    ("skew", "jump", "drift"),
+    exact(
+        "the vDSO is patched in the memory of each process",
+        "only the wall clock changes, and only on x86-64; a program that a node executes later "
+        "gets the change within a quarter of a second",
     ),
-    "jump": exact("as `skew`"),
-    "drift": exact("as `skew`; timers and the monotonic clock are not affected"),
-}
+)
+_NOT_INTERCEPTED = "O_SYNC and io_uring are not affected"
 _SYNCS = {
-    "slow_disk": exact(
-        "sync calls are intercepted with seccomp; O_SYNC and io_uring are not intercepted"
+    "slow_disk": exact("sync calls are intercepted with seccomp", _NOT_INTERCEPTED),
+    "fail_fsync": exact(
+        "as `slow_disk`, with EIO; a later power cut loses the dirty pages", _NOT_INTERCEPTED
     ),
-    "fail_fsync": exact("as `slow_disk`, with EIO; a later power cut loses the dirty pages"),
     "flip_bits": exact("bits of the files are flipped at positions derived from the seed"),
 }
 _WATCHED_FILES = {
@@ -55,11 +56,9 @@ _WATCHED_FILES = {
 }
 _RESOURCES = {
     "limit_memory": approximate(
-        "RLIMIT_DATA: allocations fail with ENOMEM, and no process is killed"
+        "allocations above RLIMIT_DATA fail with ENOMEM, and no process is killed"
     ),
-    "throttle_cpu": approximate(
-        "SIGSTOP and SIGCONT according to a CPU budget, in slices of milliseconds"
-    ),
+    "throttle_cpu": approximate("the node is stopped and continued in slices of milliseconds"),
     "exhaust_files": exact("RLIMIT_NOFILE is lowered to the lowest free descriptor"),
 }
 _HOST: dict[str, Support] = {
@@ -73,9 +72,7 @@ _HOST: dict[str, Support] = {
 _NETNS: dict[str, Support] = {
     **_HOST,
     "partition": exact("frames are dropped in the bridge (nftables)"),
-    "slow": exact(
-        "frames are queued in a user-space switch; the median extra delay is below 0.3 ms"
-    ),
+    "slow": exact("frames are queued in a user-space switch"),
     "drop": exact("applied to frames in the switch"),
     "duplicate": exact("applied to frames in the switch"),
     "reorder": exact("applied to frames in the switch"),
@@ -90,9 +87,7 @@ _NETNS: dict[str, Support] = {
     "fail_names": exact("the node's own hosts file is emptied, and its name server knows no name"),
     "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
     "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
-    "retransmit": approximate(
-        "tcp_rto_max_ms on the hosts of the nodes; the minimum is 1 s (Linux 6.15)"
-    ),
+    "retransmit": approximate("it sets tcp_rto_max_ms, which needs Linux 6.15 and is at least 1 s"),
 }
 
 _NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")

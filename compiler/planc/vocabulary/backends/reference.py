@@ -6,10 +6,12 @@ python -m planc.vocabulary.backends.reference FOLDER
 from __future__ import annotations
 
 import argparse
-from itertools import groupby
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
+from planc.vocabulary.backends.capability_types import Support
 from planc.vocabulary.backends.docker_differences import DIFFERENCES
 from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
@@ -24,82 +26,113 @@ OTHER_FEATURES = {
     "retransmit": "`retransmit D` of a cluster",
 }
 """The plan features that require a capability that is not a fault."""
+_LOCAL_MODES = BACKENDS["local"].modes
 _MARKS = {"exact": "exact", "approximate": "approx.", "not possible": "-"}
-_HEAD = """# Backends and their capabilities
+_PAGE = """# Backends
 
 <!-- Made from compiler/planc/vocabulary/backends: python -m planc.vocabulary.backends.reference -->
 
-The table shows how each backend supports each capability:
+A backend runs the nodes of a scenario. `--on` selects it, and `planc doctor` shows which ones are
+available on this host. A package can [add another](python-api.md#backend-plug-ins).
 
-- *exact* means that the system cannot distinguish the fault from a real one.
-- *approx.* means that the fault has the intended effect, with the difference that is listed below.
-- *-* means that it is not possible. A scenario that needs it is skipped with the reason, and
-  `planc check --on BACKEND` lists such scenarios before a run.
+{backends}
 
-The `local` backend uses the best of four *network modes* that the host allows. `planc doctor` names
-the mode and the fix that would enable a better one, and `PLANC_NETWORK_MODE` forces a mode. The
-conformance suite tests each capability in each mode. To add a backend, see
-[Write a backend](../how-to/write-a-backend.md).
-"""
-_EFFECTS = """
+## Capabilities
+
+*exact* means that the system cannot distinguish the fault from a real one, and *approx.* that there
+is [a difference](#edge-cases). A scenario that needs a capability marked *-* is skipped with the
+reason. `planc check --on BACKEND` lists such scenarios before a run.
+
+{capabilities}
+
+## Network modes
+
+The table above shows `local` in its best *network mode*. It uses the first of these modes that the
+host allows, or the one that `PLANC_NETWORK_MODE` names.
+
+{modes}
+
 ## Evidence that a fault had an effect
 
-A fault can be applied without having an effect. For example, a client that keeps its connection
-open never notices that new connections are refused. planc therefore verifies both that a fault was
-applied and that it had an effect, and records both in the report and in summary.json (`hold`,
-`met`). A fault without an effect makes its scenario *inconclusive*, and the report suggests a fix.
-If nothing can be counted, it is enough that the fault was applied. This also applies to hooks, such
-as `make T lie`.
+A fault can be applied without having an effect, which makes its scenario inconclusive. A backend
+therefore counts the packets, connections or system calls that each fault affects. A fault of
+processes or pods, and a hook, only has to be applied. These faults are counted differently:
 
-| capability | what is counted while the fault is active | exceptions |
-| --- | --- | --- |"""
-_DIFFERENCES = """
+{effects}
+
 ## How docker differs from local
 
-Apart from the capabilities above, a plan behaves the same on both backends, except as follows.
-`planc check --on docker` adds a note where a plan first depends on one of these differences.
+A plan behaves the same on both backends, except as follows. `planc check --on docker` adds a note
+with advice where it can see that a plan depends on one of these differences. On `docker`:
 
-| subject | on `local`, they | on `docker`, they | advice | `check` reports it for |
-| --- | --- | --- | --- | --- |"""
+{differences}
+
+## Edge cases
+
+{edge_cases}
+"""
 
 
 def render() -> str:
-    columns = [(_title(name, mode), mode) for name, mode in _modes()]
-    lines = [_HEAD, _row(["capability", "statements", *(title for title, _ in columns)])]
-    lines.append(_row(["---"] * (len(columns) + 2)))
+    return _PAGE.format(
+        backends="\n".join(f"- `{name}`: {each.title}" for name, each in BACKENDS.items()),
+        capabilities=_table(["capability", "statements", *BACKENDS], map(_fits, CAPABILITIES)),
+        modes=_table(["mode", "mechanism", "needs", "lacks"], map(_mode, _LOCAL_MODES)),
+        effects=_grouped(
+            {name: each.caveat for name, each in EFFECT_COUNTERS.items() if not each.is_evident}
+        ),
+        differences="\n".join(
+            f"- {each.subject} {each.on_docker}" for each in DIFFERENCES.values()
+        ),
+        edge_cases="\n\n".join(f"{title}:\n\n{_grouped(notes)}" for title, notes in _edge_cases()),
+    )
+
+
+def _fits(capability: str) -> list[str]:
+    marks = [_MARKS[each.modes[0].support[capability].fit] for each in BACKENDS.values()]
+    return [f"`{capability}`", _statements(capability), *marks]
+
+
+def _mode(mode: Mode) -> list[str]:
+    lacking = _LOCAL_MODES[0].capabilities - mode.capabilities
+    names = _quoted(each for each in CAPABILITIES if each in lacking)
+    return [f"`{mode.name}`", mode.title, mode.needs, names or "nothing"]
+
+
+def _edge_cases() -> list[tuple[str, dict[str, str]]]:
+    """Return the notes of each backend and mode, without repeating those that are shared."""
+    notes = {mode.name: _notes(mode) for each in BACKENDS.values() for mode in each.modes}
+    local = _notes(_LOCAL_MODES[0])
+    shared = dict(local.items() & notes["docker"].items())
+
+    def own(name: str, known: Mapping[str, str]) -> dict[str, str]:
+        return dict(notes[name].items() - known.items())
+
+    groups = [("On `local` and `docker`", shared)]
+    groups += [(f"On `{name}`", own(each.modes[0].name, shared)) for name, each in BACKENDS.items()]
+    groups += [(f"In the mode `{mode.name}`", own(mode.name, local)) for mode in _LOCAL_MODES]
+    return [(title, each) for title, each in groups if each]
+
+
+def _notes(mode: Mode) -> dict[str, str]:
+    return {name: note for name, support in mode.support.items() if (note := _note(support))}
+
+
+def _note(support: Support) -> str:
+    return support.means if support.fit == "approximate" else support.limit
+
+
+def _grouped(notes: Mapping[str, str]) -> str:
+    """Return a list with one item for all the capabilities that have the same note."""
+    names = defaultdict(list)
     for capability in CAPABILITIES:
-        fidelities = [_MARKS[mode.support[capability].fit] for _, mode in columns]
-        lines.append(_row([f"`{capability}`", _statements(capability), *fidelities]))
-    lines.append(_EFFECTS)
-    lines += [
-        _row([f"`{a}`", counter.counted or "-", counter.caveat])
-        for a, counter in EFFECT_COUNTERS.items()
-    ]
-    for name, backend in BACKENDS.items():
-        lines += ["", f"## {name}: {backend.title}", ""]
-        if len(backend.modes) > 1:
-            lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
-            lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.modes]
-            lines.append("")
-        lines += [
-            line
-            for capability in CAPABILITIES
-            for line in _support_lines(capability, backend.modes)
-        ]
-    lines.append(_DIFFERENCES)
-    lines += [
-        _row([row.subject.rstrip(","), *row[1:4], row.reported_for or "-"])
-        for row in DIFFERENCES.values()
-    ]
-    return "\n".join(lines) + "\n"
+        if note := notes.get(capability):
+            names[note].append(capability)
+    return "\n".join(f"- {_quoted(each)}: {note}" for note, each in names.items())
 
 
-def _modes() -> list[tuple[str, Mode]]:
-    return [(name, mode) for name, backend in BACKENDS.items() for mode in backend.modes]
-
-
-def _title(backend: str, mode: Mode) -> str:
-    return backend if mode.name == backend else f"{backend}: {mode.name}"
+def _quoted(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)
 
 
 def _statements(capability: str) -> str:
@@ -111,24 +144,8 @@ def _statements(capability: str) -> str:
     return "; ".join(f"`{form}`" for form in forms) or OTHER_FEATURES[capability]
 
 
-def _support_lines(capability: str, modes: tuple[Mode, ...]) -> list[str]:
-    """Return one line for each group of adjacent modes that have the same support."""
-    groups = [
-        (support, [*grouped_modes])
-        for support, grouped_modes in groupby(modes, lambda mode: mode.support[capability])
-    ]
-    if len(groups) == 1:
-        support = groups[0][0]
-        return [f"- `{capability}`, {support.fit}: {support.means}"]
-    return [
-        f"- `{capability}` in {', '.join(m.name for m in grouped_modes)}, "
-        f"{support.fit}: {support.means}"
-        for support, grouped_modes in groups
-    ]
-
-
-def _row(cells: list[str]) -> str:
-    return f"| {' | '.join(cells)} |"
+def _table(head: list[str], rows: Iterable[list[str]]) -> str:
+    return "\n".join(f"| {' | '.join(cells)} |" for cells in (head, ["---"] * len(head), *rows))
 
 
 def main(folder: Path) -> None:

@@ -51,14 +51,14 @@ SIM = Backend(
                 "skew": exact("the wall clock of the host"),
                 "jump": exact("the wall clock of the host"),
                 "drift": exact("the wall clock, the monotonic clock and timers"),
-                "fill_disk": exact("ENOSPC for files that Python code writes"),
+                "fill_disk": exact("ENOSPC", "only the files that Python code writes are affected"),
                 "slow_disk": exact("fsync takes virtual time"),
                 "fail_fsync": exact(
                     "every sync fails with EIO, and the dirty pages are dropped, as on Linux"
                 ),
                 "lose_unsynced": exact(
-                    "content and directory entries that no sync made durable are lost; the "
-                    "scenario is skipped if C code writes or syncs files directly"
+                    "content and directory entries that no sync made durable are lost",
+                    "the scenario is skipped if C code writes or syncs files directly",
                 ),
                 "flip_bits": exact(
                     "bits of the files are flipped at positions derived from the seed"
