@@ -1,3 +1,3 @@
-"""Configuration that keeps pytest from collecting the plans of the cases, which are only read."""
+"""Configuration that keeps pytest from collecting the plans that the cases are based on."""
 
-collect_ignore = ["cases"]
+collect_ignore = ["base", "cases"]

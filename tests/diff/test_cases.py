@@ -1,4 +1,4 @@
-"""Golden tests of `planc diff`. Each folder in cases/ holds two revisions and the expected changes.
+"""Golden tests of `planc diff`. Each folder in cases/ is a case, as revisions.py describes.
 
 PLANC_UPDATE_GOLDEN=1 rewrites each `changes` file. Review the difference before committing it.
 """
@@ -6,25 +6,28 @@ PLANC_UPDATE_GOLDEN=1 rewrites each `changes` file. Review the difference before
 from __future__ import annotations
 
 import os
+import tempfile
 from collections import Counter
 from functools import cache
 from pathlib import Path
 
 import pytest
+from tests.diff.revisions import CASES, NAMES, SIDES, revision, write
 
 from planc.diff import Comparison, Snapshot, Verdict, compare
 from planc.diff.render import RenderContext, render
 from planc.pipeline.diff_snapshots import snapshots
 
-CASES = Path(__file__).parent / "cases"
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))
-NAMES = sorted(path.name for path in CASES.iterdir() if path.is_dir())
 MEANT_TO_BE_EQUAL = [name for name in NAMES if name.startswith("same-")]
 
 
 @cache
 def sides(name: str) -> tuple[Snapshot, Snapshot]:
-    return snapshots(str(CASES / name / "previous"), str(CASES / name / "current"))
+    with tempfile.TemporaryDirectory() as folder:
+        for side in SIDES:
+            write(revision(name, side), Path(folder, side))
+        return snapshots(str(Path(folder, "previous")), str(Path(folder, "current")))
 
 
 def shown(comparison: Comparison, old: Snapshot, new: Snapshot) -> str:
@@ -60,18 +63,15 @@ def test_the_reverse_diff_swaps_weaker_and_stronger(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-@pytest.mark.parametrize("side", ["previous", "current"])
-def test_nothing_differs_from_itself(name: str, side: str) -> None:
-    root = str(CASES / name / side)
-    plans = sorted(path.relative_to(root).as_posix() for path in Path(root).rglob("*.plan"))
+@pytest.mark.parametrize("side", SIDES)
+def test_nothing_differs_from_itself(name: str, side: str, tmp_path: Path) -> None:
+    files = revision(name, side)
+    write(files, tmp_path)
+    plans = sorted(path for path in files if path.endswith(".plan"))
     # Load every plan, because the diff would skip files that are unchanged.
-    one = whole(root, plans)
+    one = snapshots(str(CASES), str(tmp_path), files=([], plans))[1]
 
     assert compare(one, one).changes == ()
-
-
-def whole(root: str, plans: list[str]) -> Snapshot:
-    return snapshots(str(CASES), root, files=([], plans))[1]
 
 
 @pytest.mark.parametrize("name", MEANT_TO_BE_EQUAL)

@@ -9,15 +9,15 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from tests.diff.revisions import base
 from tests.support.schemas import require_gitlab, require_sarif
 
 from planc.cli.main import main
 
 pytestmark = pytest.mark.process
 
-CASES = Path(__file__).parent / "cases"
-PLAN = (CASES / "threshold-loosened/previous/store.plan").read_text()
-LIBRARY = (CASES / "threshold-loosened/previous/systems/kv.plan").read_text()
+PLAN = base("store.plan")
+LIBRARY = base("systems/kv.plan")
 LOOSER = PLAN.replace("availability >= 95%", "availability >= 90%")
 WEAKER = "the limit of `availability`: >= 95% -> >= 90%"
 

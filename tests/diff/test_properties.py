@@ -11,15 +11,14 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from tests.diff.revisions import base
 
 from planc.diff import Comparison, Snapshot, Verdict, compare
 from planc.format import format_source
 from planc.pipeline.diff_snapshots import snapshot
 
-CASES = Path(__file__).parent / "cases"
-BASE = CASES / "threshold-loosened" / "previous"
-PLAN = (BASE / "store.plan").read_text().replace("tags     store", "tags     storage")
-LIBRARY = (BASE / "systems/kv.plan").read_text()
+PLAN = base("store.plan").replace("tags     store", "tags     storage")
+LIBRARY = base("systems/kv.plan")
 QUICK = settings(max_examples=25, deadline=None, suppress_health_check=list(HealthCheck))
 
 EDITS = [

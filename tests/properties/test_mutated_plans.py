@@ -15,6 +15,7 @@ from pathlib import Path
 
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from tests.diff.revisions import NAMES, SIDES, Files, revision, write
 
 from planc.diagnostics import all_codes
 from planc.diff import compare
@@ -23,28 +24,33 @@ from planc.pipeline import compile
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.lint_driver import apply_fixes, lint_files
 
-CASES = Path(__file__).parents[1] / "diff" / "cases"
 WORDS = re.compile(
     r'"""(?:.|\n)*?"""|"(?:\\.|[^"\\])*"|[A-Za-z_][\w-]*|\d[\w./%]*|[^\s\w]', re.ASCII
 )
 
 
 @cache
-def plans() -> list[Path]:
-    return sorted(path for path in CASES.rglob("*.plan") if path.stat().st_size < 6000)
+def plans() -> list[tuple[Files, str]]:
+    """Return each plan of the cases of `planc diff`, as the plans of its revision and its path."""
+    revisions = [
+        {path: text for path, text in revision(name, side).items() if path.endswith(".plan")}
+        for name in NAMES
+        for side in SIDES
+    ]
+    return [(files, path) for files in revisions for path in sorted(files)]
 
 
 @cache
 def lines() -> list[str]:
-    return sorted({line for path in plans() for line in path.read_text("utf-8").splitlines()})
+    return sorted({line for files, path in plans() for line in files[path].splitlines()})
 
 
 @cache
 def words() -> dict[str, list[str]]:
     """Return the tokens of all plans, grouped by kind."""
     found: dict[str, set[str]] = {}
-    for path in plans():
-        for word in WORDS.findall(path.read_text("utf-8")):
+    for files, path in plans():
+        for word in WORDS.findall(files[path]):
             found.setdefault(kind(word), set()).add(word)
     return {name: sorted(of_kind) for name, of_kind in found.items()}
 
@@ -74,16 +80,9 @@ def changed(rng: random.Random, text: str) -> str:
 @given(seed=st.integers(0, 2**32))
 def test_a_mutated_plan_gives_a_module_or_diagnostics(seed: int) -> None:
     rng = random.Random(seed)
-    path = rng.choice(plans())
-    case = next(each for each in path.parents if each.parent.parent == CASES)
-    text = changed(rng, path.read_text("utf-8"))
-    name = path.relative_to(case).as_posix()
+    files, name = rng.choice(plans())
     with tempfile.TemporaryDirectory() as folder:
-        for each in case.rglob("*.plan"):
-            copy = Path(folder, each.relative_to(case))
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            copy.write_bytes(each.read_bytes())
-        Path(folder, name).write_text(text, "utf-8")
+        write({**files, name: changed(rng, files[name])}, Path(folder))
         result = compile([Path(folder, name)], root=folder, cache=False)
         lint_files(folder, [name])
         apply_fixes(folder, [name])

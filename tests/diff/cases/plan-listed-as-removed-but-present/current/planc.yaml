@@ -1,2 +1,0 @@
-removed:
-  other.plan: the nightly run asks the same, of five nodes

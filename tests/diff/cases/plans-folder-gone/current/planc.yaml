@@ -1,2 +1,0 @@
-removed:
-  ./old/: the system of these plans was switched off

@@ -1,1 +1,0 @@
-plans: other

@@ -1,8 +1,0 @@
-gates:
-  success-rate: 100%
-  code-coverage: 80%
-profiles:
-  ci:
-    repeat: 5
-lint:
-  ignore: []

@@ -1,6 +1,0 @@
-gates:
-  success-rate: 95%
-profiles:
-  ci:
-    repeat: 5
-    gates: {success-rate: 50%}
