@@ -73,8 +73,8 @@ renew: $(VENV)/.for-test
 	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends planc.diagnostics.codes; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
 	$(BIN)/planc compile plans
-	sed -i '/^| row/,$$d' docs/catalogue.md
-	$(BIN)/planc list --rows --format markdown >>docs/catalogue.md
+	sed -i '/^| row/,$$d' plans/catalogue.md
+	$(BIN)/planc list --rows --format markdown >>plans/catalogue.md
 	PLANC_UPDATE_GOLDEN=1 $(BIN)/python -m pytest -q tests/golden
 
 # Builds docs/ as a site. Broken links and other warnings are errors.

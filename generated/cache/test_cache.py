@@ -85,8 +85,8 @@ counters = planc.workload(
     clusters=[caches],
     timeout=60.0,
     skip_on={
-        "local": "its limits are milliseconds: time is exact on sim, real processes share theirs",
-        "docker": "its limits are milliseconds: time is exact on sim, real processes share theirs",
+        "local": "its limits of milliseconds need simulated time; real processes compete for the CPU",
+        "docker": "its limits of milliseconds need simulated time; real processes compete for the CPU",
     },
     user_code=["checks:every_read_was_written"],
 )
@@ -289,7 +289,7 @@ async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
     PLAN,
     "increments add up",
     clusters=[caches],
-    catches=["forgets_the_sum"],
+    catches=["increments_from_zero"],
     timeout=60.0,
     user_code=["checks:twice", cache.pinger],
 )

@@ -93,7 +93,7 @@ async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) ->
         # > restless_elections(store)
         run.do(restless_elections(store))
 
-        # > always count(leaders(store) by term) <= 1
+        # > invariant always count(leaders(store) by term) <= 1
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1

@@ -52,8 +52,8 @@ registers = planc.workload(
     catches=["waits_for_all"],
     timeout=60.0,
     skip_on={
-        "local": "its bounds are for a machine of its own",
-        "docker": "its bounds are for a machine of its own",
+        "local": "its limits hold only on a dedicated machine",
+        "docker": "its limits hold only on a dedicated machine",
     },
 )
 # ^
@@ -100,8 +100,8 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
     catches=["waits_for_all"],
     timeout=300.0,
     skip_on={
-        "local": "its bounds are for a machine of its own",
-        "docker": "its bounds are for a machine of its own",
+        "local": "its limits hold only on a dedicated machine",
+        "docker": "its limits hold only on a dedicated machine",
     },
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(

@@ -109,7 +109,7 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
 @planc.scenario(
     PLAN,
     "only clients with a certificate are served",
-    catches=["trusting"],
+    catches=["client_certs_optional"],
     timeout=20.0,
     only_on=["local", "docker"],
 )

@@ -47,7 +47,7 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:
     PLAN,
     "a juror that lies, equivocates or replays messages is outvoted",
     clusters=[jury],
-    catches=["believes_the_last"],
+    catches=["trusts_last_juror"],
     timeout=60.0,
 )
 async def test_a_juror_that_lies_equivocates_or_replays_messages_is(

@@ -415,7 +415,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     "a flipped bit in the log is detected",
     clusters=[store],
     timeout=60.0,
-    skip_on={"local": "a node's disk is the machine's own there"},
+    skip_on={"local": "its nodes use the disk of the host"},
 )
 async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
 

@@ -57,7 +57,7 @@ refusable_traders = planc.workload(
     "after five failures the breaker opens and sends only probes until one succeeds",
     clusters=[market, gate],
     covers=["ft-breaker", "ft-recovery-policy"],
-    catches=["half_open_to_all"],
+    catches=["no_half_open_limit"],
     timeout=60.0,
 )
 async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
@@ -110,7 +110,7 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     "with backoff each pause is twice as long as the one before",
     clusters=[market],
     covers=["ft-recovery-policy"],
-    catches=["impatient"],
+    catches=["no_backoff"],
     timeout=60.0,
 )
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
@@ -145,7 +145,7 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     "with gradual recovery a service gets half of its requests at first",
     clusters=[market],
     covers=["ft-recovery-policy"],
-    catches=["all_at_once"],
+    catches=["no_ramp_up"],
     timeout=60.0,
 )
 async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
@@ -198,7 +198,7 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     "with health checks a service returns without a trial request",
     clusters=[market],
     covers=["ft-recovery-policy"],
-    catches=["tries_with_requests"],
+    catches=["probes_with_requests"],
     timeout=60.0,
 )
 async def test_with_health_checks_a_service_returns_without_a_trial_request(

@@ -54,7 +54,7 @@ readers = planc.workload(
     "with a full disk no request succeeds without an audit record",
     clusters=[gate],
     covers=["ft-exhaustion"],
-    catches=["counts_refused_lines"],
+    catches=["audit_sequence_gap"],
     timeout=30.0,
 )
 async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
@@ -101,7 +101,7 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     "without file descriptors and with little CPU no document is reported missing",
     clusters=[gate],
     covers=["ft-exhaustion"],
-    catches=["unopened_is_missing"],
+    catches=["open_error_as_missing"],
     timeout=40.0,
 )
 async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
@@ -155,7 +155,7 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     "reports are refused when memory runs out, and their slots are released",
     clusters=[gate],
     covers=["ft-exhaustion"],
-    catches=["keeps_places"],
+    catches=["leaks_report_slots"],
     timeout=30.0,
     only_on=["local", "docker"],
 )

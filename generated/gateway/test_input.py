@@ -45,7 +45,7 @@ document = planc.let(
     "every valid document is stored unchanged",
     clusters=[gate],
     covers=["sec-input"],
-    catches=["titles_have_words"],
+    catches=["blank_title_crash"],
     timeout=60.0,
 )
 async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> None:
@@ -77,7 +77,7 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
     "an invalid document is rejected without leaking internals",
     clusters=[gate],
     covers=["sec-input"],
-    catches=["tells_too_much"],
+    catches=["leaks_internals"],
     timeout=60.0,
 )
 async def test_an_invalid_document_is_rejected_without_leaking_internals(
@@ -115,7 +115,7 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
     "no malformed token or path causes a server error",
     clusters=[gate],
     covers=["sec-input"],
-    catches=["tells_too_much"],
+    catches=["leaks_internals"],
     timeout=60.0,
 )
 async def test_no_malformed_token_or_path_causes_a_server_error(

@@ -74,7 +74,7 @@ many_reports = planc.workload(
     "only the client that exceeds its rate limit is throttled",
     clusters=[gate],
     covers=["sec-rate-limit"],
-    catches=["one_limit_for_all", "limit_per_connection"],
+    catches=["shared_rate_limit", "limit_per_connection"],
     timeout=40.0,
 )
 async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
@@ -102,7 +102,7 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     ),
     clusters=[gate],
     covers=["ft-overload"],
-    catches=["endless_queue"],
+    catches=["unbounded_queue"],
     timeout=60.0,
     units={"load": "/s"},
 )
@@ -130,7 +130,7 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     "the failure of one node does not cascade",
     clusters=[gates],
     covers=["ft-cascade"],
-    catches=["endless_queue"],
+    catches=["unbounded_queue"],
     timeout=60.0,
 )
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:

@@ -40,7 +40,7 @@ gate = planc.cluster(
     ),
     clusters=[gate],
     covers=["sec-rbac"],
-    catches=["writers_delete"],
+    catches=["writers_can_delete"],
     timeout=20.0,
 )
 # ^
@@ -123,7 +123,7 @@ async def test_in_read_write_delete(
     "a request without a token is rejected without details",
     clusters=[gate],
     covers=["sec-rbac"],
-    catches=["nobody_is_a_guest"],
+    catches=["reads_without_token"],
     timeout=20.0,
 )
 async def test_a_request_without_a_token_is_rejected_without_details(
@@ -154,7 +154,7 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     ),
     clusters=[gate],
     covers=["sec-inherit"],
-    catches=["folders_as_text"],
+    catches=["folder_prefix_match"],
     timeout=20.0,
 )
 # ^
@@ -259,7 +259,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     ),
     clusters=[gate],
     covers=["sec-conditional"],
-    catches=["nights_end_at_midnight"],
+    catches=["window_ends_at_midnight"],
     timeout=20.0,
     user_code=["clock:seconds_until"],
 )
@@ -307,7 +307,7 @@ async def test_the_night_guard_reads_at_o_clock(
     PLAN,
     "salaries are readable only from the office network",
     covers=["sec-conditional"],
-    catches=["believes_forwarded"],
+    catches=["trusts_forwarded_header"],
     timeout=20.0,
 )
 async def test_salaries_are_readable_only_from_the_office_network(

@@ -45,7 +45,7 @@ visitors = planc.workload(
     "nothing on the disk can be read without the key",
     clusters=[gate],
     covers=["sec-at-rest"],
-    catches=["plain_drafts"],
+    catches=["unencrypted_drafts"],
     timeout=20.0,
     user_code=["seals:unreadable"],
 )
@@ -77,7 +77,7 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     "a flipped bit is detected, and the corrupt document is not served",
     clusters=[gate],
     covers=["sec-at-rest"],
-    catches=["unchecked_seal"],
+    catches=["no_integrity_check"],
     timeout=20.0,
 )
 async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
@@ -124,7 +124,7 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     "every access is in the audit log, in order, even after a power loss",
     clusters=[gate],
     covers=["sec-audit"],
-    catches=["audit_not_synced", "refusals_unnoted"],
+    catches=["audit_not_synced", "refusals_not_audited"],
     timeout=60.0,
     user_code=["audits:complete"],
 )

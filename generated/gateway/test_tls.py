@@ -45,7 +45,7 @@ callers = planc.workload(
     "TLS 1.2 and 1.3 are accepted, and older versions are refused",
     clusters=[gate],
     covers=["sec-tls"],
-    catches=["old_versions"],
+    catches=["accepts_old_tls"],
     timeout=20.0,
 )
 async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
@@ -100,7 +100,7 @@ async def test_only_clients_with_a_valid_certificate_are_accepted(
     "the certificate changes under load, and no request fails",
     clusters=[gate],
     covers=["sec-rotate"],
-    catches=["keeps_certificate"],
+    catches=["no_certificate_reload"],
     timeout=40.0,
     needs=["signal"],
     user_code=["certificates:shown_by"],

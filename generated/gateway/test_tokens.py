@@ -43,7 +43,7 @@ editors = planc.workload(
     "a token is valid for 15 minutes and can be renewed once",
     clusters=[gate],
     covers=["sec-jwt"],
-    catches=["never_expires"],
+    catches=["no_expiry_check"],
     timeout=20.0,
 )
 async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
@@ -120,7 +120,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     planc.text("a token that ", planc.var("flaw"), " is rejected"),
     clusters=[gate],
     covers=["sec-jwt"],
-    catches=["believes_the_header"],
+    catches=["accepts_unsigned_tokens"],
     timeout=20.0,
     user_code=["forgery:token"],
 )

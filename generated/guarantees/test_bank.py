@@ -43,7 +43,7 @@ business = planc.workload(
     PLAN,
     "the sum of all accounts is constant",
     clusters=[branch],
-    catches=["books_lie_open", "reads_between"],
+    catches=["unlocked_transfers", "reads_mid_transfer"],
     timeout=60.0,
 )
 async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:

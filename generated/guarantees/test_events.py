@@ -49,7 +49,7 @@ watchers = planc.workload(
     PLAN,
     "no event is missed, duplicated or out of order",
     clusters=[feed],
-    catches=["forgets_events", "tells_twice", "newest_first"],
+    catches=["forgets_events", "repeats_last_event", "newest_first"],
     timeout=60.0,
     user_code=[events.watcher],
 )

@@ -52,7 +52,7 @@ writers = planc.workload(
     PLAN,
     "fencing tokens increase, and a file rejects stale ones",
     clusters=[house],
-    catches=["resets_tokens", "takes_old_tokens"],
+    catches=["resets_tokens", "accepts_old_tokens"],
     timeout=60.0,
 )
 async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(

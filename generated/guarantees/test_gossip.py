@@ -54,7 +54,7 @@ liking = planc.workload(
     PLAN,
     "labels survive a partition and converge on all nodes",
     clusters=[circle],
-    catches=["last_one_is_right", "gives_up"],
+    catches=["overwrites_on_gossip", "no_retry"],
     timeout=90.0,
 )
 async def test_labels_survive_a_partition_and_converge_on_all_nodes(
@@ -92,7 +92,7 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     PLAN,
     "every like is counted exactly once",
     clusters=[circle],
-    catches=["adds_what_it_hears", "gives_up"],
+    catches=["counts_duplicates", "no_retry"],
     timeout=90.0,
 )
 async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:

@@ -38,7 +38,7 @@ numbering = planc.workload(
     PLAN,
     "ids are unique without coordination between nodes",
     clusters=[office],
-    catches=["all_are_one", "follows_the_clock"],
+    catches=["same_node_number", "reuses_timestamps"],
     timeout=60.0,
 )
 async def test_ids_are_unique_without_coordination_between_nodes(

@@ -39,7 +39,7 @@ visits = planc.workload(
     PLAN,
     "neither memory nor open files grow with the number of visits",
     clusters=[desk],
-    catches=["keeps_every_visit", "leaves_files_open"],
+    catches=["leaks_memory", "leaves_files_open"],
     timeout=60.0,
     only_on=["local", "docker"],
 )

@@ -42,7 +42,7 @@ doors = planc.workload(
     PLAN,
     "no two clients hold a lease at the same time",
     clusters=[house],
-    catches=["looks_then_grants", "anyone_releases"],
+    catches=["racy_grant", "no_owner_check"],
     timeout=60.0,
 )
 async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -> None:
@@ -75,7 +75,7 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
     PLAN,
     "a clock jump does not change the duration of a lease",
     clusters=[house],
-    catches=["asks_the_wall_clock"],
+    catches=["wall_clock_leases"],
     timeout=60.0,
 )
 async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
@@ -100,7 +100,7 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     PLAN,
     "a client paused past the end of its lease cannot write",
     clusters=[house],
-    catches=["takes_old_tokens"],
+    catches=["accepts_old_tokens"],
     timeout=60.0,
 )
 async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(

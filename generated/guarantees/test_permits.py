@@ -43,7 +43,7 @@ visitors = planc.workload(
     PLAN,
     "at most three permits are held under concurrent requests",
     clusters=[gate],
-    catches=["looks_then_takes", "takes_anything_back"],
+    catches=["racy_acquire", "unchecked_release"],
     timeout=60.0,
 )
 async def test_at_most_three_permits_are_held_under_concurrent_requests(

@@ -80,7 +80,7 @@ def far_followers(length: planc.Expr) -> planc.Action:
     PLAN,
     "the history is sequentially consistent but not linearizable",
     clusters=[group],
-    catches=["answers_early"],
+    catches=["ack_before_apply"],
     timeout=60.0,
     needs=["slow"],
 )
@@ -105,7 +105,7 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     PLAN,
     "sessions read their own writes, and their reads are monotonic",
     clusters=[group],
-    catches=["answers_early", "applies_in_any_order"],
+    catches=["ack_before_apply", "applies_in_reverse"],
     timeout=60.0,
     needs=["slow"],
 )

@@ -57,7 +57,7 @@ loosely = planc.workload(
     PLAN,
     "serializable transactions are strictly serializable",
     clusters=[serial],
-    catches=["checks_nothing", "checks_only_writes", "shows_unfinished_work"],
+    catches=["no_conflict_check", "no_read_validation", "dirty_reads"],
     timeout=60.0,
 )
 async def test_serializable_transactions_are_strictly_serializable(
@@ -93,7 +93,7 @@ async def test_serializable_transactions_are_strictly_serializable(
     PLAN,
     "snapshot isolation prevents lost updates and dirty reads but allows write skew",
     clusters=[snapshot],
-    catches=["checks_nothing", "shows_unfinished_work"],
+    catches=["no_conflict_check", "dirty_reads"],
     timeout=60.0,
 )
 async def test_snapshot_isolation_prevents_lost_updates_and_dirty_reads(

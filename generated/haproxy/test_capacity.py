@@ -44,7 +44,7 @@ visitors = planc.workload(
         " backends it serves 150 requests a second, 99 % of them within a second",
     ),
     covers=["lb-throughput"],
-    catches=["narrow"],
+    catches=["low_connection_limit"],
     tags=["exclusive"],
     timeout=90.0,
     only_on=["local", "docker"],
@@ -87,7 +87,7 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     "its memory does not grow with the number of distinct pages",
     clusters=[edge],
     covers=["lb-memory"],
-    catches=["remembers_all"],
+    catches=["leaks_page_counters"],
     timeout=60.0,
     only_on=["local", "docker"],
 )

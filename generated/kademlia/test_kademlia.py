@@ -42,7 +42,7 @@ authors = planc.workload(
     "every node has peers and finds a value that another node stored",
     clusters=[network],
     covers=["p2p-connect", "p2p-discovery"],
-    catches=["forgetful"],
+    catches=["ack_without_store"],
     timeout=60.0,
 )
 async def test_every_node_has_peers_and_finds_a_value_that_another_node(

@@ -88,7 +88,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     "every node finds stored values although every packet takes 50 ms",
     clusters=[network],
     covers=["p2p-discovery"],
-    catches=["hasty"],
+    catches=["short_timeout"],
     timeout=120.0,
 )
 async def test_every_node_finds_stored_values_although_every_packet_takes(
@@ -128,7 +128,7 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     "a partitioned network merges after the heal",
     clusters=[network],
     covers=["p2p-partition", "p2p-resilience"],
-    catches=["joins_once"],
+    catches=["no_peer_refresh"],
     timeout=120.0,
 )
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:

@@ -49,11 +49,11 @@ crowd = planc.workload(
         " peers, one serves twenty concurrent clients at 100 requests a second",
     ),
     covers=["p2p-throughput"],
-    catches=["queues"],
+    catches=["serial_lookups"],
     timeout=120.0,
     skip_on={
-        "local": "its bounds are for a machine of its own",
-        "docker": "its bounds are for a machine of its own",
+        "local": "its limits hold only on a dedicated machine",
+        "docker": "its limits hold only on a dedicated machine",
     },
 )
 # ^

@@ -72,7 +72,7 @@ launches = planc.workload(
     "created, running, paused, running, stopped",
     clusters=[host],
     covers=["vm-lifecycle"],
-    catches=["resumes_the_stopped"],
+    catches=["resumes_when_stopped"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -132,7 +132,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     "no illegal state transition is accepted",
     clusters=[host],
     covers=["vm-illegal"],
-    catches=["resumes_the_stopped"],
+    catches=["resumes_when_stopped"],
     timeout=120.0,
     only_on=["local"],
 )
@@ -154,7 +154,7 @@ async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> Non
     "concurrent transitions end in a legal state",
     clusters=[host],
     covers=["vm-concurrent"],
-    catches=["hurries"],
+    catches=["checks_stale_state"],
     timeout=120.0,
     only_on=["local"],
 )
@@ -177,7 +177,7 @@ async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) ->
     "a machine that crashes is restarted",
     clusters=[host],
     covers=["vm-crash"],
-    catches=["looks_away"],
+    catches=["no_exit_detection"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -217,7 +217,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     "a machine is refused when the host lacks memory",
     clusters=[host],
     covers=["vm-exhaustion"],
-    catches=["overbooks"],
+    catches=["overcommits_memory"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -258,7 +258,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     "a machine is refused when the host lacks disk space, and leaves nothing behind",
     clusters=[host],
     covers=["vm-exhaustion"],
-    catches=["half_made"],
+    catches=["keeps_diskless_vm"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -308,7 +308,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     ),
     clusters=[host],
     covers=["vm-startup"],
-    catches=["dozes"],
+    catches=["slow_boot_polling"],
     tags=["exclusive"],
     timeout=60.0,
     only_on=["local"],
@@ -345,7 +345,7 @@ async def test_machines_start_quickly_at_a_load_of(
     "a clone starts identical and is then independent",
     clusters=[host],
     covers=["vm-clone"],
-    catches=["shares_disks"],
+    catches=["clone_shares_disk"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -395,7 +395,7 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     "repeatedly creating and removing machines leaks nothing",
     clusters=[host],
     covers=["vm-soak"],
-    catches=["lets_run"],
+    catches=["leaks_qemu_process"],
     timeout=120.0,
     only_on=["local"],
 )

@@ -30,7 +30,7 @@ hosts = planc.cluster(
     "a stopped machine migrates with its disk",
     clusters=[hosts],
     covers=["vm-cold"],
-    catches=["old_disk"],
+    catches=["migrates_stale_disk"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -90,7 +90,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     planc.text("a ", planc.var("how"), " migration causes little guest downtime"),
     clusters=[hosts],
     covers=["vm-warm", "vm-live"],
-    catches=["reboots_on_arrival"],
+    catches=["reboots_on_migration"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -147,7 +147,7 @@ async def test_a_migration_causes_little_guest_downtime(
     "a slow network does not increase the downtime of a migration",
     clusters=[hosts],
     covers=["vm-live"],
-    catches=["stops_to_move"],
+    catches=["pauses_to_migrate"],
     timeout=60.0,
     only_on=["local"],
 )
@@ -200,7 +200,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     "when the destination dies during a migration, the machine stays on the source",
     clusters=[hosts],
     covers=["vm-rollback"],
-    catches=["burns_bridges"],
+    catches=["stops_source_early"],
     timeout=60.0,
     only_on=["local"],
 )

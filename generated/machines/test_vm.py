@@ -95,7 +95,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     "no illegal transition is accepted",
     clusters=[host],
     covers=["vm-illegal"],
-    catches=["resumes_the_stopped"],
+    catches=["resumes_when_stopped"],
     timeout=60.0,
 )
 async def test_no_illegal_transition_is_accepted(s: planc.Scenario) -> None:

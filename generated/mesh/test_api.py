@@ -79,7 +79,7 @@ async def test_gets(
     "an unexpected error gets 500 and a Redis outage gets 503, without internal details",
     clusters=[mesh],
     covers=["mesh-api"],
-    catches=["tells_too_much"],
+    catches=["leaks_internals"],
     timeout=40.0,
 )
 async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
@@ -161,7 +161,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     "paginated results contain each result once",
     clusters=[mesh],
     covers=["mesh-api"],
-    catches=["repeats_the_last"],
+    catches=["overlapping_pages"],
     timeout=40.0,
 )
 async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> None:
@@ -213,7 +213,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     "agents are listed only while they are alive",
     clusters=[mesh],
     covers=["mesh-agents"],
-    catches=["stays_listed"],
+    catches=["no_membership_expiry"],
     timeout=40.0,
 )
 async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) -> None:

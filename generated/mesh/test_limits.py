@@ -73,7 +73,7 @@ flood = planc.workload(
     "tasks of a hundred kilobytes arrive intact",
     clusters=[mesh],
     covers=["mesh-payload"],
-    catches=["clips"],
+    catches=["truncates_payloads"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -99,7 +99,7 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
     "tasks of fifty concurrent clients complete and get unique ids",
     clusters=[mesh],
     covers=["mesh-concurrent"],
-    catches=["numbers_by_clock"],
+    catches=["timestamp_as_id"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
 )
@@ -132,7 +132,7 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     PLAN,
     "tasks that cannot complete in time are refused on submission",
     covers=["mesh-backpressure"],
-    catches=["takes_everything"],
+    catches=["no_backpressure"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -187,7 +187,7 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     PLAN,
     "the rate limit of a client holds across all API processes",
     covers=["mesh-backpressure"],
-    catches=["counts_alone"],
+    catches=["limit_per_process"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -232,7 +232,7 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     "a full Redis refuses new tasks, keeps existing ones, and recovers when memory is freed",
     clusters=[mesh],
     covers=["mesh-redis-memory"],
-    catches=["evicts"],
+    catches=["evicts_when_full"],
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],

@@ -51,7 +51,7 @@ fewer_tasks = planc.workload(
     "killing agents loses no task",
     clusters=[mesh],
     covers=["mesh-crash"],
-    catches=["leaves_the_dead_alone", "acks_first"],
+    catches=["never_reclaims_tasks", "ack_before_processing"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -84,7 +84,7 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
     "a task that was delivered to two agents has one result",
     clusters=[mesh],
     covers=["mesh-exactly-once"],
-    catches=["does_it_again"],
+    catches=["duplicate_results"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -128,7 +128,7 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     "tasks wait for hours until an agent processes them",
     clusters=[mesh],
     covers=["mesh-trim"],
-    catches=["cuts_by_length"],
+    catches=["trims_pending_tasks"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -170,7 +170,7 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     "no task is lost in intermittent and extended Redis outages",
     clusters=[mesh],
     covers=["mesh-redis-down"],
-    catches=["forgets"],
+    catches=["no_persistence"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
 )
@@ -218,7 +218,7 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     "a command that times out on a slow Redis is not executed twice",
     clusters=[mesh],
     covers=["mesh-redis-slow"],
-    catches=["sends_again"],
+    catches=["retries_after_timeout"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )

@@ -66,7 +66,7 @@ letters = planc.workload(
     "a hundred tasks a second from one client, two hundred from ten",
     clusters=[mesh],
     covers=["mesh-throughput"],
-    catches=["naps"],
+    catches=["sleeps_after_task"],
     tags=["exclusive"],
     timeout=90.0,
 )
@@ -119,7 +119,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     PLAN,
     "at fifty tasks a second two agents do not fall behind",
     covers=["mesh-throughput"],
-    catches=["naps"],
+    catches=["sleeps_after_task"],
     timeout=60.0,
 )
 async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
@@ -155,7 +155,7 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     "memory does not grow with the tasks",
     clusters=[mesh],
     covers=["mesh-memory"],
-    catches=["keeps_everything"],
+    catches=["leaks_completed_tasks"],
     timeout=100.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],

@@ -40,7 +40,7 @@ tasks = planc.workload(
     PLAN,
     "a task is accepted, processed and has a result",
     covers=["mesh-task"],
-    catches=["begins_with_the_next"],
+    catches=["skips_earlier_tasks"],
     timeout=60.0,
 )
 async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) -> None:
@@ -83,7 +83,7 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     "three agents share the tasks, and no task goes to two of them",
     clusters=[mesh],
     covers=["mesh-groups"],
-    catches=["each_for_itself"],
+    catches=["group_per_agent"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
 )
@@ -126,7 +126,7 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     "a task that fails three times goes to the dead-letter stream with its reason",
     clusters=[mesh],
     covers=["mesh-dead-letter"],
-    catches=["never_gives_up"],
+    catches=["retries_forever"],
     timeout=60.0,
 )
 async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
@@ -161,7 +161,7 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     "an agent finishes its current task on graceful shutdown",
     clusters=[mesh],
     covers=["mesh-shutdown"],
-    catches=["drops_its_work"],
+    catches=["no_graceful_shutdown"],
     timeout=60.0,
 )
 async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(

@@ -39,7 +39,7 @@ askers = planc.workload(
     "a worker dies, and its models keep serving",
     clusters=[farm],
     covers=["mod-inference"],
-    catches=["asks_once"],
+    catches=["no_retry"],
     timeout=60.0,
     user_code=["texts:poem"],
 )
@@ -78,7 +78,7 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
     "the metrics agree with what the clients observed",
     clusters=[farm],
     covers=["met-scrape"],
-    catches=["counts_attempts"],
+    catches=["attempts_as_responses"],
     timeout=60.0,
     user_code=["counted:outcomes", "texts:poem"],
 )
@@ -127,7 +127,7 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
     "settings change under load, and no request is lost",
     clusters=[farm],
     covers=["cfg-reload"],
-    catches=["starts_empty"],
+    catches=["reload_drops_workers"],
     timeout=60.0,
     user_code=["texts:poem"],
 )

@@ -45,7 +45,7 @@ settings = planc.let(
     "invalid settings are refused with a clear message and change nothing",
     clusters=[farm],
     covers=["cfg-validate"],
-    catches=["takes_any_settings"],
+    catches=["unvalidated_settings"],
     timeout=60.0,
 )
 async def test_invalid_settings_are_refused_with_a_clear_message_and(
@@ -97,7 +97,7 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     "a v1 client works against the v2 server",
     clusters=[farm],
     covers=["api-compat"],
-    catches=["renames_for_all"],
+    catches=["breaks_old_clients"],
     timeout=30.0,
     user_code=["texts:poem"],
 )
@@ -141,7 +141,7 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     "a user queries a model on its web page",
     clusters=[farm],
     covers=["api-browser"],
-    catches=["stale_page"],
+    catches=["page_reads_old_field"],
     timeout=60.0,
     only_on=["local"],
     user_code=["browser:asks", "texts:poem"],

@@ -30,7 +30,7 @@ farm = planc.cluster(
     "a transfer resumes after a crash",
     clusters=[farm],
     covers=["mod-sync"],
-    catches=["starts_over"],
+    catches=["no_transfer_resume"],
     timeout=60.0,
     user_code=["texts:poem"],
 )
@@ -81,7 +81,7 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     "a replica is complete again after a power loss",
     clusters=[farm],
     covers=["mod-sync"],
-    catches=["trusts_its_memory"],
+    catches=["resumes_at_bytes_sent"],
     timeout=60.0,
     user_code=["texts:poem"],
 )
@@ -139,7 +139,7 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     PLAN,
     "models are placed by capacity, and those of a lost worker move to others",
     covers=["mod-placement"],
-    catches=["blind", "counts_the_dead"],
+    catches=["ignores_capacity", "counts_dead_replicas"],
     timeout=60.0,
     user_code=["texts:poem"],
 )

@@ -30,7 +30,7 @@ farm = planc.cluster(
     "a job resumes after a coordinator crash, and no step runs twice",
     clusters=[farm],
     covers=["mod-workflow"],
-    catches=["forgets_jobs", "does_steps_again"],
+    catches=["forgets_jobs", "reruns_retried_steps"],
     timeout=60.0,
 )
 async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
@@ -90,7 +90,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     "a user logs in, submits a job, watches it, and returns after a crash",
     clusters=[farm],
     covers=["flow-e2e"],
-    catches=["forgets_who_came", "forgets_jobs"],
+    catches=["restart_voids_tokens", "forgets_jobs"],
     timeout=60.0,
     user_code=["texts:poem"],
 )

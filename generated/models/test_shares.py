@@ -56,7 +56,7 @@ readers = planc.workload(
     ),
     clusters=[farm],
     covers=["mod-shard"],
-    catches=["hash_modulo", "redraws_ranges"],
+    catches=["hash_modulo", "reshards_on_join"],
     timeout=60.0,
     units={"most": "ratio"},
 )

@@ -44,7 +44,7 @@ entries = planc.workload(
     "a replica that joins late rejects forged decisions",
     clusters=[ledger],
     covers=["byz-join"],
-    catches=["believes_anybody"],
+    catches=["unverified_decisions"],
     timeout=60.0,
     user_code=[pbft.registers],
 )
@@ -86,7 +86,7 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     "a Byzantine late joiner cannot replace the primary or get another replica convicted",
     clusters=[ledger],
     covers=["byz-join"],
-    catches=["easily_led", "believes_accusers"],
+    catches=["view_change_on_one_vote", "unverified_accusations"],
     timeout=60.0,
     user_code=[pbft.registers],
 )

@@ -63,7 +63,7 @@ many_entries = planc.workload(
     "a primary that forges client requests is not followed",
     clusters=[ledger],
     covers=["byz-single", "byz-leader"],
-    catches=["believes_the_primary"],
+    catches=["unverified_requests"],
     timeout=60.0,
     user_code=[pbft.registers],
 )
@@ -100,7 +100,7 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
     "a request that the primary replays is not executed twice",
     clusters=[ledger],
     covers=["byz-single"],
-    catches=["repeats"],
+    catches=["no_dedup"],
     timeout=60.0,
     user_code=[pbft.registers],
 )

@@ -43,7 +43,7 @@ entries = planc.workload(
     "a primary that falls silent is replaced",
     clusters=[ledger],
     covers=["byz-leader"],
-    catches=["loyal"],
+    catches=["no_view_change"],
     timeout=60.0,
     user_code=[pbft.registers],
 )
@@ -70,7 +70,7 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     "an equivocating primary is convicted by its own votes",
     clusters=[ledger],
     covers=["byz-detect", "byz-isolate"],
-    catches=["small_quorum", "forgives"],
+    catches=["small_quorum", "ignores_convictions"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
 )
@@ -177,7 +177,7 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     PLAN,
     "a decision that only the old primary knows survives the view change",
     covers=["byz-partition"],
-    catches=["starts_afresh"],
+    catches=["drops_prepared_requests"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
 )

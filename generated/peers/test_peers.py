@@ -24,15 +24,26 @@ friends = planc.cluster(
     links=planc.links(planc.quantity("5ms"), jitter=planc.quantity("1ms")),
 )
 
-# > workload writers on friends {
-writers = planc.workload(
-    "writers",
+# > workload from_n1 on friends {
+from_n1 = planc.workload(
+    "from_n1",
     on=friends,
     client=peers.letters,
-    clients=4,
-    rate=6.0,
+    clients=2,
+    rate=3.0,
     mix={"send": 1.0},
-    nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
+    nodes=planc.node(friends, "n1"),
+)
+
+# > workload from_n3 on friends {
+from_n3 = planc.workload(
+    "from_n3",
+    on=friends,
+    client=peers.letters,
+    clients=2,
+    rate=3.0,
+    mix={"send": 1.0},
+    nodes=planc.node(friends, "n3"),
 )
 
 # > workload rare on friends {
@@ -74,7 +85,7 @@ parcels = planc.workload(
     "a message arrives once, and in order",
     clusters=[friends],
     covers=["p2p-direct", "p2p-ordering"],
-    catches=["to_the_end", "forgets_numbers"],
+    catches=["requeues_out_of_order", "no_dedup"],
     timeout=60.0,
 )
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
@@ -87,8 +98,8 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
         ),
     )
 
-    # > run writers, reader for 12s {
-    async with s.run(writers, reader, seconds=12.0) as run:
+    # > run from_n1, from_n3, reader for 12s {
+    async with s.run(from_n1, from_n3, reader, seconds=12.0) as run:
         # > at 1s {
         run.at(
             1.0,
@@ -131,7 +142,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     ),
     clusters=[friends],
     covers=["p2p-large"],
-    catches=["one_gulp"],
+    catches=["first_chunk_only"],
     timeout=60.0,
     units={"size": "bytes"},
     user_code=["payloads:letters"],
@@ -173,7 +184,7 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     "messages arrive over links of 200 ms",
     clusters=[friends],
     covers=["p2p-latency"],
-    catches=["hasty"],
+    catches=["short_timeout"],
     timeout=60.0,
 )
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
@@ -205,7 +216,7 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     "a link of 1 Mbit/s is fully used",
     clusters=[friends],
     covers=["p2p-bandwidth"],
-    catches=["spells_out"],
+    catches=["doubles_message_size"],
     timeout=60.0,
 )
 async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
@@ -251,15 +262,15 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     "messages arrive over links that flap every second",
     clusters=[friends],
     covers=["p2p-flapping"],
-    catches=["to_the_end"],
+    catches=["requeues_out_of_order"],
     timeout=60.0,
 )
 async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,
 ) -> None:
 
-    # > run writers, reader for 15s {
-    async with s.run(writers, reader, seconds=15.0) as run:
+    # > run from_n1, from_n3, reader for 15s {
+    async with s.run(from_n1, from_n3, reader, seconds=15.0) as run:
         # > at 1s flap links between n1, n3 and n2 every 1s for 12s
         run.at(
             1.0,

@@ -30,7 +30,7 @@ town = planc.cluster(
     "an event reaches all live agents",
     clusters=[town],
     covers=["p2p-broadcast"],
-    catches=["hermit"],
+    catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
 )
@@ -70,7 +70,7 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     "with 30% of the agents dead, the others detect it and still communicate",
     clusters=[town],
     covers=["p2p-survive-30", "p2p-failure", "p2p-broadcast"],
-    catches=["hermit", "far_away"],
+    catches=["wrong_bind_address", "always_wan_timing"],
     timeout=120.0,
     only_on=["local", "docker"],
 )

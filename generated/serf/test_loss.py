@@ -30,7 +30,7 @@ town = planc.cluster(
     "under loss all agents detect a dead agent, and no live agent is declared dead",
     clusters=[town],
     covers=["p2p-failure"],
-    catches=["wrong_door", "far_away"],
+    catches=["wrong_advertised_port", "always_wan_timing"],
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
@@ -75,7 +75,7 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     "under loss an event reaches all agents",
     clusters=[town],
     covers=["p2p-broadcast"],
-    catches=["hermit"],
+    catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
 )

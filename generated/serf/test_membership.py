@@ -29,7 +29,7 @@ town = planc.cluster(
     PLAN,
     planc.text("all ", planc.var("size"), " agents find each other"),
     covers=["p2p-connect", "p2p-discovery"],
-    catches=["hermit"],
+    catches=["wrong_bind_address"],
     timeout=60.0,
     only_on=["local", "docker"],
 )
@@ -62,7 +62,7 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     "all agents detect a killed agent, and no other is declared dead",
     clusters=[town],
     covers=["p2p-failure"],
-    catches=["far_away", "hermit"],
+    catches=["always_wan_timing", "wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
@@ -99,7 +99,7 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     "a restarted agent rejoins under its name",
     clusters=[town],
     covers=["p2p-lifecycle", "p2p-resilience"],
-    catches=["hermit"],
+    catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
 )

@@ -31,7 +31,7 @@ town = planc.cluster(
     "each half sees only its own members, and the halves merge after the heal",
     clusters=[town],
     covers=["p2p-partition"],
-    catches=["resentful", "hermit"],
+    catches=["no_reconnect", "wrong_bind_address"],
     timeout=150.0,
     only_on=["local", "docker"],
 )

@@ -68,7 +68,7 @@ shoppers = planc.workload(
     ),
     clusters=[front],
     mocks=[billing],
-    catches=["trusts_all"],
+    catches=["no_role_check"],
     timeout=20.0,
 )
 # ^

@@ -82,7 +82,7 @@ moments = planc.let(
     "objects are read and written while they move",
     clusters=[store],
     covers=["st-move-load"],
-    catches=["moves_unlocked"],
+    catches=["writes_during_move"],
     timeout=60.0,
 )
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
@@ -152,7 +152,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     ),
     clusters=[store],
     covers=["st-move-crash"],
-    catches=["deletes_first", "never_sweeps"],
+    catches=["deletes_before_copy", "no_crash_cleanup"],
     timeout=300.0,
     needs=["crash", "lose_unsynced", "slow", "slow_disk"],
 )
@@ -225,7 +225,7 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
     "a corrupt or missing index is rebuilt from the tiers",
     clusters=[store],
     covers=["st-metadata"],
-    catches=["starts_empty"],
+    catches=["corrupt_index_as_empty"],
     timeout=60.0,
     needs=["delete", "flip_bits", "restart", "truncate"],
 )
@@ -279,7 +279,7 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     "during a tier outage the other tiers serve, and its objects return with it",
     clusters=[store],
     covers=["st-tier-lost"],
-    catches=["silence_is_no"],
+    catches=["timeout_as_empty"],
     timeout=60.0,
 )
 async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(

@@ -57,7 +57,7 @@ large = planc.workload(
     "throughput exceeds 50 MB a second, and 10 MB a second while nodes fail",
     clusters=[store],
     covers=["st-throughput"],
-    catches=["reads_all"],
+    catches=["reads_every_copy"],
     timeout=60.0,
     only_on=["local", "docker"],
 )

@@ -64,7 +64,7 @@ sudden = planc.workload(
     planc.text("settings that have ", planc.var("mistake"), " are refused"),
     clusters=[store],
     covers=["st-config"],
-    catches=["any_thresholds"],
+    catches=["unvalidated_thresholds"],
     timeout=20.0,
 )
 # ^
@@ -132,7 +132,7 @@ async def test_settings_that_have_are_refused(
     "every read is counted under concurrency",
     clusters=[store],
     covers=["st-access"],
-    catches=["counts_late"],
+    catches=["racy_read_counter"],
     timeout=60.0,
 )
 async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> None:
@@ -157,7 +157,7 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
     "hot objects are promoted, cold objects are demoted, and the rest stay",
     clusters=[store],
     covers=["st-promote"],
-    catches=["one_threshold"],
+    catches=["no_hysteresis"],
     timeout=120.0,
 )
 async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
@@ -229,7 +229,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     ),
     clusters=[store],
     covers=["st-cost"],
-    catches=["floating_money"],
+    catches=["floating_point_costs"],
     timeout=20.0,
 )
 # ^

@@ -54,7 +54,7 @@ archive = planc.workload(
     PLAN,
     "the majority side of a partition accepts writes, and in an even split neither side does",
     covers=["st-partition"],
-    catches=["two_will_do"],
+    catches=["only_two_copies"],
     timeout=60.0,
 )
 async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
@@ -137,7 +137,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     "nodes are partitioned and rejoin under load",
     clusters=[store],
     covers=["st-partition"],
-    catches=["asks_one"],
+    catches=["trusts_first_version"],
     timeout=60.0,
 )
 async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) -> None:
@@ -172,7 +172,7 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
     planc.text(planc.var("lost"), " of five nodes fail at once"),
     clusters=[store],
     covers=["st-node-loss"],
-    catches=["two_will_do"],
+    catches=["only_two_copies"],
     timeout=60.0,
 )
 # ^
@@ -263,7 +263,7 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     PLAN,
     "a node that joins takes its share",
     covers=["st-rereplicate"],
-    catches=["hoards"],
+    catches=["keeps_moved_copies"],
     timeout=60.0,
 )
 async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
@@ -301,7 +301,7 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     "flipped bits are detected and repaired from another node",
     clusters=[store],
     covers=["st-integrity"],
-    catches=["trusts_disks"],
+    catches=["ignores_checksums"],
     timeout=60.0,
 )
 async def test_flipped_bits_are_detected_and_repaired_from_another_node(

@@ -40,7 +40,7 @@ guests = planc.workload(
     PLAN,
     "it greets by name",
     clusters=[door],
-    catches=["rude", "grumpy"],
+    catches=["omits_name", "wrong_greeting"],
     timeout=60.0,
     only_on=["local", "docker"],
 )

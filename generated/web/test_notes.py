@@ -44,7 +44,7 @@ readers_and_writers = planc.workload(
     PLAN,
     "with one replica cut off, notes are read and written",
     clusters=[replicas],
-    catches=["alone_is_enough"],
+    catches=["quorum_of_one"],
     timeout=60.0,
 )
 async def test_with_one_replica_cut_off_notes_are_read_and_written(

@@ -61,7 +61,7 @@ async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
     async with s.run(visitors, seconds=3.0):
         pass
 
-    # > invariant expect history is linearizable
+    # > expect history is linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 99%

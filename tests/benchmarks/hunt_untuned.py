@@ -38,9 +38,9 @@ BUGS = {
     f"{NEW}/tickets.plan": "stores_block_start no_sync clock_numbers",
     f"{NEW}/meter.plan": "new_key_per_retry keys_in_memory gives_up_quietly",
     f"{NEW}/rumors.plan": "skips_failed_batch starts_at_end drops_slow_peer",
-    "plans/guarantees/fencing.plan": "resets_tokens takes_old_tokens",
-    "plans/guarantees/gossip.plan": "last_one_is_right adds_what_it_hears gives_up",
-    "plans/storage/volumes.plan": "asks_one two_will_do never_repairs",
+    "plans/guarantees/fencing.plan": "resets_tokens accepts_old_tokens",
+    "plans/guarantees/gossip.plan": "overwrites_on_gossip counts_duplicates no_retry",
+    "plans/storage/volumes.plan": "trusts_first_version only_two_copies never_repairs",
 }
 """From the suites, these are the bugs that a scenario with faults and a history check claims."""
 SEEDS = range(1, 6)

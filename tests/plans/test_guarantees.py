@@ -53,8 +53,8 @@ def test_healthy_systems_pass(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("plan", "bug"),
     [
-        ("permits.plan", "looks_then_takes"),
-        ("replicas.plan", "answers_early"),
+        ("permits.plan", "racy_acquire"),
+        ("replicas.plan", "ack_before_apply"),
     ],
 )
 def test_a_planted_bug_is_found(plan: str, bug: str, tmp_path: Path) -> None:
@@ -64,7 +64,7 @@ def test_a_planted_bug_is_found(plan: str, bug: str, tmp_path: Path) -> None:
 
 @pytest.mark.system
 @pytest.mark.parametrize(
-    ("options", "verdict"), [((), "passed"), (("--plant", "looks_then_takes"), "failed")]
+    ("options", "verdict"), [((), "passed"), (("--plant", "racy_acquire"), "failed")]
 )
 def test_real_processes_get_the_same_verdicts_as_the_simulator(
     options: tuple[str, ...], verdict: str, tmp_path: Path

@@ -33,7 +33,7 @@ def test_every_row_of_the_catalogue_is_covered_by_a_scenario_that_catches_a_bug(
 
 @pytest.mark.process
 def test_the_catalogue_page_is_up_to_date() -> None:
-    assert (ROOT / "docs/catalogue.md").read_text().endswith(listed("--format", "markdown"))
+    assert (ROOT / "plans/catalogue.md").read_text().endswith(listed("--format", "markdown"))
 
 
 def listed(*options: str) -> str:

@@ -62,11 +62,11 @@ HEALTHY = [
     pytest.param("machines/migration.plan", "little_guest_downtime and live", marks=NIGHTLY),
 ]
 PLANTED = [
-    pytest.param("beanstalkd/jobs.plan", "jobs_survive", "once_a_minute", marks=NIGHTLY),
+    pytest.param("beanstalkd/jobs.plan", "jobs_survive", "syncs_once_a_minute", marks=NIGHTLY),
     pytest.param("etcd/quota.plan", "writes_are_refused", "no_quota", marks=NIGHTLY),
     ("gateway/tls.plan", "with_a_valid_certificate", "certificate_optional"),
-    ("haproxy/balancing.plan", "with_weights_shares", "deaf_to_weights"),
-    ("models/api.plan", "a_v1_client", "renames_for_all"),
+    ("haproxy/balancing.plan", "with_weights_shares", "ignores_weights"),
+    ("models/api.plan", "a_v1_client", "breaks_old_clients"),
     pytest.param("mosquitto/retained.plan", "survive_a_reload", "saves_seldom", marks=NIGHTLY),
     pytest.param("nats/power.plan", "lose_power", "lazy_sync", marks=NIGHTLY),
     pytest.param("postgres/outbox.plan", "shipped_once", "async_commit", marks=NIGHTLY),
@@ -84,7 +84,7 @@ ON_SIM = [
     pytest.param("saq/jobs.plan", "crashed_worker", "rare_sweeps", "failed", marks=NIGHTLY),
     pytest.param("saq/jobs.plan", "power_cut", "fsync_every_second", "failed", marks=NIGHTLY),
     ("pbft/liars.plan", "two_equivocating_replicas", None, "passed"),
-    ("pbft/views.plan", "old_primary", "starts_afresh", "failed"),
+    ("pbft/views.plan", "old_primary", "drops_prepared_requests", "failed"),
 ]
 IN_CONTAINERS = [
     ("haproxy/balancing.plan", "round_robin"),

@@ -29,7 +29,7 @@ beanstalkd = planc.service(
     ready=planc.ready(planc.tcp_open("jobs"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "once_a_minute": planc.plant(
+        "syncs_once_a_minute": planc.plant(
             "syncs its log once a minute instead of before each response",
             params={"sync_ms": 60000},
         ),

@@ -12,7 +12,7 @@ cache = planc.service(
     ports={"redis": 6379},
     ready=planc.ready(planc.log_line("cache \\w+ serves"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
-    plants={"forgets_the_sum": planc.plant("starts every increment from zero")},
+    plants={"increments_from_zero": planc.plant("starts every increment from zero")},
 )
 
 # > client cached over redis on port redis {

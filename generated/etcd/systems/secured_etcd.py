@@ -80,7 +80,7 @@ secured_etcd = planc.service(
     roles={"leader": planc.var("status")["leader"] == planc.var("status")["member"]},
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
-        "trusting": planc.plant(
+        "client_certs_optional": planc.plant(
             "does not require client certificates",
             params={"knows_clients": False},
         ),

@@ -20,7 +20,7 @@ juror = planc.service(
         returns=planc.var("json"),
     ),
     roles={"honest": planc.len_(planc.var("status")["dishonest"]) == 0},
-    plants={"believes_the_last": planc.plant("trusts the last juror that it queried")},
+    plants={"trusts_last_juror": planc.plant("trusts the last juror that it queried")},
     hooks={
         "lie": planc.http("POST", "/hooks/lie", port="http"),
         "equivocate": planc.http("POST", "/hooks/equivocate", port="http"),

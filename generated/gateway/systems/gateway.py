@@ -41,54 +41,58 @@ gateway = planc.service(
     },
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "believes_the_header": planc.plant(
+        "accepts_unsigned_tokens": planc.plant(
             "accepts a token that declares that it needs no signature",
         ),
-        "nobody_is_a_guest": planc.plant("allows reads without a token"),
-        "never_expires": planc.plant("does not check token expiry"),
+        "reads_without_token": planc.plant("allows reads without a token"),
+        "no_expiry_check": planc.plant("does not check token expiry"),
         "cache_without_tenant": planc.plant("caches documents without their tenant"),
-        "writers_delete": planc.plant("lets every user with write permission delete"),
-        "nights_end_at_midnight": planc.plant(
+        "writers_can_delete": planc.plant(
+            "lets every user with write permission delete",
+        ),
+        "window_ends_at_midnight": planc.plant(
             "mishandles time windows that span midnight",
         ),
-        "believes_forwarded": planc.plant(
+        "trusts_forwarded_header": planc.plant(
             "trusts a client-supplied header for the source address",
         ),
-        "folders_as_text": planc.plant(
+        "folder_prefix_match": planc.plant(
             "treats every path with a folder's prefix as inside that folder",
         ),
         "drops_old_key": planc.plant(
             "drops the old key at once, which rejects tokens that are still valid",
         ),
         "keeps_old_keys": planc.plant("accepts old keys forever"),
-        "plain_drafts": planc.plant("leaves unencrypted drafts on disk"),
-        "unchecked_seal": planc.plant("reads a file without verifying its integrity"),
+        "unencrypted_drafts": planc.plant("leaves unencrypted drafts on disk"),
+        "no_integrity_check": planc.plant(
+            "reads a file without verifying its integrity",
+        ),
         "audit_not_synced": planc.plant("responds before the audit record is synced"),
-        "refusals_unnoted": planc.plant("audits only allowed requests"),
-        "one_limit_for_all": planc.plant("shares one rate limit among all users"),
+        "refusals_not_audited": planc.plant("audits only allowed requests"),
+        "shared_rate_limit": planc.plant("shares one rate limit among all users"),
         "limit_per_connection": planc.plant("applies the rate limit per connection"),
-        "titles_have_words": planc.plant("crashes on a blank title"),
-        "tells_too_much": planc.plant(
+        "blank_title_crash": planc.plant("crashes on a blank title"),
+        "leaks_internals": planc.plant(
             "leaks internals in responses to malformed input",
         ),
-        "endless_queue": planc.plant("queues requests without a limit"),
-        "half_open_to_all": planc.plant(
+        "unbounded_queue": planc.plant("queues requests without a limit"),
+        "no_half_open_limit": planc.plant(
             "sends all requests to a service that may not have recovered",
         ),
-        "all_at_once": planc.plant(
+        "no_ramp_up": planc.plant(
             "sends full load to a service that has just recovered",
         ),
-        "tries_with_requests": planc.plant(
+        "probes_with_requests": planc.plant(
             "uses client requests instead of health checks to probe a service",
         ),
-        "impatient": planc.plant("retries a failed service without backoff"),
-        "counts_refused_lines": planc.plant(
+        "no_backoff": planc.plant("retries a failed service without backoff"),
+        "audit_sequence_gap": planc.plant(
             "consumes an audit sequence number when a full disk rejects the record",
         ),
-        "unopened_is_missing": planc.plant(
+        "open_error_as_missing": planc.plant(
             "reports a document that it cannot open as missing",
         ),
-        "keeps_places": planc.plant(
+        "leaks_report_slots": planc.plant(
             "leaks the slot of a report that ran out of memory",
         ),
     },
@@ -115,9 +119,9 @@ secure_gateway = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "old_versions": planc.plant("accepts obsolete TLS versions"),
+        "accepts_old_tls": planc.plant("accepts obsolete TLS versions"),
         "certificate_optional": planc.plant("accepts clients without a certificate"),
-        "keeps_certificate": planc.plant(
+        "no_certificate_reload": planc.plant(
             "keeps its old certificate until it is restarted",
         ),
     },

@@ -21,10 +21,12 @@ bank = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "books_lie_open": planc.plant(
+        "unlocked_transfers": planc.plant(
             "reads balances while another transfer writes them",
         ),
-        "reads_between": planc.plant("exposes balances in the middle of a transfer"),
+        "reads_mid_transfer": planc.plant(
+            "exposes balances in the middle of a transfer",
+        ),
     },
 )
 

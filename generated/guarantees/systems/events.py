@@ -24,7 +24,7 @@ events = planc.service(
         "forgets_events": planc.plant(
             "keeps the last five events and silently drops the others",
         ),
-        "tells_twice": planc.plant("delivers the last event to a watcher again"),
+        "repeats_last_event": planc.plant("delivers the last event to a watcher again"),
         "newest_first": planc.plant("delivers the newest event first"),
     },
 )

@@ -21,13 +21,13 @@ gossip = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "last_one_is_right": planc.plant(
+        "overwrites_on_gossip": planc.plant(
             "overwrites its state with incoming gossip instead of merging",
         ),
-        "adds_what_it_hears": planc.plant(
+        "counts_duplicates": planc.plant(
             "counts an update each time that it receives it",
         ),
-        "gives_up": planc.plant("never contacts a node again after one failed request"),
+        "no_retry": planc.plant("never contacts a node again after one failed request"),
     },
 )
 

@@ -21,8 +21,8 @@ ids = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "all_are_one": planc.plant("uses the same node number on every node"),
-        "follows_the_clock": planc.plant(
+        "same_node_number": planc.plant("uses the same node number on every node"),
+        "reuses_timestamps": planc.plant(
             "reuses timestamps when the clock is set back",
         ),
     },

@@ -21,7 +21,7 @@ leaks = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "keeps_every_visit": planc.plant("keeps every visit in memory forever"),
+        "leaks_memory": planc.plant("keeps every visit in memory forever"),
         "leaves_files_open": planc.plant("closes a file only every other time"),
     },
 )

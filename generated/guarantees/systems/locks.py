@@ -21,11 +21,11 @@ locks = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "looks_then_grants": planc.plant("grants a lock to two concurrent clients"),
-        "anyone_releases": planc.plant("lets any client release a lock"),
-        "asks_the_wall_clock": planc.plant("expires leases by the wall clock"),
+        "racy_grant": planc.plant("grants a lock to two concurrent clients"),
+        "no_owner_check": planc.plant("lets any client release a lock"),
+        "wall_clock_leases": planc.plant("expires leases by the wall clock"),
         "resets_tokens": planc.plant("resets its fencing tokens on every release"),
-        "takes_old_tokens": planc.plant("accepts writes under expired leases"),
+        "accepts_old_tokens": planc.plant("accepts writes under expired leases"),
     },
 )
 

@@ -21,10 +21,10 @@ permits = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "looks_then_takes": planc.plant(
+        "racy_acquire": planc.plant(
             "grants one permit too many under concurrent requests",
         ),
-        "takes_anything_back": planc.plant(
+        "unchecked_release": planc.plant(
             "accepts more releases than it granted permits",
         ),
     },

@@ -21,10 +21,10 @@ replicas = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "answers_early": planc.plant(
+        "ack_before_apply": planc.plant(
             "acknowledges a write that it has not applied itself",
         ),
-        "applies_in_any_order": planc.plant("applies fetched writes in reverse order"),
+        "applies_in_reverse": planc.plant("applies fetched writes in reverse order"),
     },
 )
 

@@ -22,9 +22,9 @@ transactions = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "checks_nothing": planc.plant("commits without checking for conflicts"),
-        "checks_only_writes": planc.plant("does not validate its read set at commit"),
-        "shows_unfinished_work": planc.plant("reads uncommitted data"),
+        "no_conflict_check": planc.plant("commits without checking for conflicts"),
+        "no_read_validation": planc.plant("does not validate its read set at commit"),
+        "dirty_reads": planc.plant("reads uncommitted data"),
     },
 )
 

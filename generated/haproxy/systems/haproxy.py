@@ -78,40 +78,40 @@ balancer = planc.service(
     status=planc.status(planc.python("balance:servers")),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "takes_turns": planc.plant(
+        "always_round_robin": planc.plant(
             "uses round robin, regardless of the configuration",
             params={"balance": "roundrobin"},
         ),
-        "favourite": planc.plant(
+        "always_first_backend": planc.plant(
             "sends every request to the first available backend",
             params={"balance": "first"},
         ),
-        "deaf_to_weights": planc.plant(
+        "ignores_weights": planc.plant(
             "ignores backend weights",
             params={"weights": [1, 1, 1]},
         ),
-        "forgetful": planc.plant(
+        "ignores_server_options": planc.plant(
             "ignores the options of a server: its limit, its agent and its slow start",
             params={"server": ""},
         ),
-        "blindfolded": planc.plant("runs no health checks", params={"check": ""}),
-        "stubborn": planc.plant(
+        "no_health_checks": planc.plant("runs no health checks", params={"check": ""}),
+        "slow_detection": planc.plant(
             "marks a backend as down only after a hundred failed checks",
             params={"check": "check inter 500ms fall 100"},
         ),
-        "gives_up": planc.plant(
+        "no_retry": planc.plant(
             "does not retry on another backend",
             params={"retry": "retries 0"},
         ),
-        "narrow": planc.plant(
+        "low_connection_limit": planc.plant(
             "accepts only four connections at a time",
             params={"maxconn": 4},
         ),
-        "remembers_all": planc.plant(
+        "leaks_page_counters": planc.plant(
             "keeps a request counter for each page for an hour",
             params={"track": "http-request track-sc0 path table asked_for"},
         ),
-        "forgets_all": planc.plant(
+        "hash_modulo": planc.plant(
             "hashes keys modulo the number of live backends",
             params={"hash": "map-based"},
         ),
@@ -133,10 +133,10 @@ backend = planc.service(
     ready=planc.ready(planc.http("GET", "/health", port="http"), within=5.0),
     stop=planc.stop("SIGTERM", kill_after=1.0),
     plants={
-        "boasts": planc.plant(
+        "always_reports_idle": planc.plant(
             "always reports to the balancer that it is idle and fast",
         ),
-        "never_ill": planc.plant("always reports that it is healthy"),
+        "always_reports_healthy": planc.plant("always reports that it is healthy"),
     },
 )
 

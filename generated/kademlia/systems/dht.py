@@ -19,12 +19,12 @@ dht = planc.service(
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
         "no_replicas": planc.plant("keeps each value on one node"),
-        "forgetful": planc.plant("acknowledges a value that no node stores"),
-        "hasty": planc.plant(
+        "ack_without_store": planc.plant("acknowledges a value that no node stores"),
+        "short_timeout": planc.plant(
             "treats a node as dead if it does not respond within 50 ms",
         ),
-        "queues": planc.plant("runs only one lookup at a time"),
-        "joins_once": planc.plant("discovers its peers once and never again"),
+        "serial_lookups": planc.plant("runs only one lookup at a time"),
+        "no_peer_refresh": planc.plant("discovers its peers once and never again"),
     },
 )
 

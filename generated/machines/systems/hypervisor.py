@@ -23,24 +23,34 @@ hypervisor = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=5.0),
     plants={
-        "resumes_the_stopped": planc.plant("resumes a machine that was stopped"),
-        "hurries": planc.plant("validates a transition against a stale state"),
-        "old_disk": planc.plant(
+        "resumes_when_stopped": planc.plant("resumes a machine that was stopped"),
+        "checks_stale_state": planc.plant(
+            "validates a transition against a stale state",
+        ),
+        "migrates_stale_disk": planc.plant(
             "migrates a stopped machine with its original disk image",
         ),
-        "reboots_on_arrival": planc.plant(
+        "reboots_on_migration": planc.plant(
             "reboots a running machine that migrates from another host",
         ),
-        "stops_to_move": planc.plant("pauses a machine for the whole migration"),
-        "burns_bridges": planc.plant(
+        "pauses_to_migrate": planc.plant("pauses a machine for the whole migration"),
+        "stops_source_early": planc.plant(
             "stops the source machine before the destination runs",
         ),
-        "looks_away": planc.plant("does not detect that a machine has exited"),
-        "overbooks": planc.plant("overcommits the memory of the host"),
-        "half_made": planc.plant("keeps a machine whose disk could not be allocated"),
-        "dozes": planc.plant("polls only every ten seconds for a guest to boot"),
-        "lets_run": planc.plant("leaves QEMU running after its machine is removed"),
-        "shares_disks": planc.plant("shares one disk between a machine and its clone"),
+        "no_exit_detection": planc.plant("does not detect that a machine has exited"),
+        "overcommits_memory": planc.plant("overcommits the memory of the host"),
+        "keeps_diskless_vm": planc.plant(
+            "keeps a machine whose disk could not be allocated",
+        ),
+        "slow_boot_polling": planc.plant(
+            "polls only every ten seconds for a guest to boot",
+        ),
+        "leaks_qemu_process": planc.plant(
+            "leaves QEMU running after its machine is removed",
+        ),
+        "clone_shares_disk": planc.plant(
+            "shares one disk between a machine and its clone",
+        ),
     },
 )
 

@@ -16,7 +16,7 @@ vm = planc.service(
         returns=planc.var("json"),
     ),
     roles={"running": planc.var("status")["state"] == "running"},
-    plants={"resumes_the_stopped": planc.plant("resumes a machine that was stopped")},
+    plants={"resumes_when_stopped": planc.plant("resumes a machine that was stopped")},
 )
 
 # > client control over http on port http {

@@ -36,8 +36,11 @@ store = planc.service(
     ready=planc.ready(planc.tcp_open("redis"), within=10.0),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "forgets": planc.plant("keeps tasks in memory only", params={"journal": "no"}),
-        "evicts": planc.plant(
+        "no_persistence": planc.plant(
+            "keeps tasks in memory only",
+            params={"journal": "no"},
+        ),
+        "evicts_when_full": planc.plant(
             "evicts data when memory is full",
             params={"when_full": "allkeys-random"},
         ),
@@ -70,19 +73,19 @@ api = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "cuts_by_length": planc.plant("trims the oldest tasks from the stream"),
-        "takes_everything": planc.plant("accepts more tasks than it can process"),
-        "sends_again": planc.plant("retries a Redis command that timed out"),
-        "counts_alone": planc.plant(
+        "trims_pending_tasks": planc.plant("trims the oldest tasks from the stream"),
+        "no_backpressure": planc.plant("accepts more tasks than it can process"),
+        "retries_after_timeout": planc.plant("retries a Redis command that timed out"),
+        "limit_per_process": planc.plant(
             "each API process enforces the rate limit separately",
         ),
-        "repeats_the_last": planc.plant(
+        "overlapping_pages": planc.plant(
             "begins each page with the last result of the previous page",
         ),
         "always_200": planc.plant("always returns 200 and puts the error in the body"),
-        "tells_too_much": planc.plant("leaks internal errors to its callers"),
-        "clips": planc.plant("truncates payloads at 64 KiB"),
-        "numbers_by_clock": planc.plant("uses the millisecond as the task id"),
+        "leaks_internals": planc.plant("leaks internal errors to its callers"),
+        "truncates_payloads": planc.plant("truncates payloads at 64 KiB"),
+        "timestamp_as_id": planc.plant("uses the millisecond as the task id"),
     },
 )
 
@@ -96,24 +99,26 @@ agent = planc.service(
     ready=planc.ready(planc.log_line("is here"), within=20.0),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "begins_with_the_next": planc.plant(
+        "skips_earlier_tasks": planc.plant(
             "misses tasks that were submitted before the first agent started",
         ),
-        "each_for_itself": planc.plant(
+        "group_per_agent": planc.plant(
             "every agent has its own consumer group and processes every task",
         ),
-        "leaves_the_dead_alone": planc.plant(
-            "never reclaims the tasks of a dead agent",
+        "never_reclaims_tasks": planc.plant("never reclaims the tasks of a dead agent"),
+        "ack_before_processing": planc.plant(
+            "acknowledges a task before it processes it",
         ),
-        "acks_first": planc.plant("acknowledges a task before it processes it"),
-        "does_it_again": planc.plant(
+        "duplicate_results": planc.plant(
             "writes a second result for a task that another agent completed",
         ),
-        "never_gives_up": planc.plant("retries a failing task forever"),
-        "drops_its_work": planc.plant("exits on shutdown without finishing its task"),
-        "keeps_everything": planc.plant("keeps every completed task in memory"),
-        "stays_listed": planc.plant("registers once, without an expiry"),
-        "naps": planc.plant("sleeps briefly after every task"),
+        "retries_forever": planc.plant("retries a failing task forever"),
+        "no_graceful_shutdown": planc.plant(
+            "exits on shutdown without finishing its task",
+        ),
+        "leaks_completed_tasks": planc.plant("keeps every completed task in memory"),
+        "no_membership_expiry": planc.plant("registers once, without an expiry"),
+        "sleeps_after_task": planc.plant("sleeps briefly after every task"),
     },
 )
 

@@ -29,7 +29,9 @@ worker = planc.service(
         within=20.0,
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
-    plants={"does_steps_again": planc.plant("runs a step again when it is retried")},
+    plants={
+        "reruns_retried_steps": planc.plant("runs a step again when it is retried"),
+    },
 )
 
 # > service coordinator {
@@ -54,28 +56,32 @@ coordinator = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "starts_over": planc.plant(
+        "no_transfer_resume": planc.plant(
             "restarts an interrupted transfer from the beginning",
         ),
-        "trusts_its_memory": planc.plant(
+        "resumes_at_bytes_sent": planc.plant(
             "resumes a transfer after the bytes sent instead of the bytes received",
         ),
-        "blind": planc.plant("assigns models beyond the capacity of a worker"),
-        "counts_the_dead": planc.plant("counts replicas on dead workers"),
+        "ignores_capacity": planc.plant(
+            "assigns models beyond the capacity of a worker",
+        ),
+        "counts_dead_replicas": planc.plant("counts replicas on dead workers"),
         "hash_modulo": planc.plant("shards by hash modulo the number of workers"),
-        "redraws_ranges": planc.plant("recomputes all ranges when a worker joins"),
+        "reshards_on_join": planc.plant("recomputes all ranges when a worker joins"),
         "forgets_jobs": planc.plant("keeps new jobs in memory only"),
-        "asks_once": planc.plant(
+        "no_retry": planc.plant(
             "does not retry when the first worker fails to respond",
         ),
-        "counts_attempts": planc.plant("counts each attempt as a response"),
-        "takes_any_settings": planc.plant("accepts any settings that it can parse"),
-        "starts_empty": planc.plant(
+        "attempts_as_responses": planc.plant("counts each attempt as a response"),
+        "unvalidated_settings": planc.plant("accepts any settings that it can parse"),
+        "reload_drops_workers": planc.plant(
             "discards its worker state when settings are reloaded",
         ),
-        "stale_page": planc.plant("has a page that reads a field under its old name"),
-        "renames_for_all": planc.plant("returns a renamed field to old clients"),
-        "forgets_who_came": planc.plant("rejects its own tokens after a restart"),
+        "page_reads_old_field": planc.plant(
+            "has a page that reads a field under its old name",
+        ),
+        "breaks_old_clients": planc.plant("returns a renamed field to old clients"),
+        "restart_voids_tokens": planc.plant("rejects its own tokens after a restart"),
     },
 )
 

@@ -37,20 +37,26 @@ replica = planc.service(
         "waits_for_all": planc.plant(
             "waits for all votes, so a single silent replica blocks it",
         ),
-        "believes_the_primary": planc.plant(
+        "unverified_requests": planc.plant(
             "does not verify client signatures on proposed requests",
         ),
-        "repeats": planc.plant("executes a request again when it is proposed again"),
-        "loyal": planc.plant("never requests a view change"),
-        "easily_led": planc.plant("joins a view change that a single replica requests"),
-        "starts_afresh": planc.plant(
+        "no_dedup": planc.plant("executes a request again when it is proposed again"),
+        "no_view_change": planc.plant("never requests a view change"),
+        "view_change_on_one_vote": planc.plant(
+            "joins a view change that a single replica requests",
+        ),
+        "drops_prepared_requests": planc.plant(
             "does not send prepared requests to the next primary",
         ),
-        "believes_anybody": planc.plant("accepts missed decisions without their proof"),
-        "believes_accusers": planc.plant(
+        "unverified_decisions": planc.plant(
+            "accepts missed decisions without their proof",
+        ),
+        "unverified_accusations": planc.plant(
             "convicts an accused replica without verifying the signatures on the votes",
         ),
-        "forgives": planc.plant("keeps accepting messages from a convicted replica"),
+        "ignores_convictions": planc.plant(
+            "keeps accepting messages from a convicted replica",
+        ),
     },
     hooks={
         "lie": planc.http("POST", "/hooks/lie", port="http"),

@@ -24,13 +24,15 @@ peer = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "forgets_numbers": planc.plant("delivers a retransmitted message twice"),
-        "to_the_end": planc.plant("requeues a failed message behind newer ones"),
-        "one_gulp": planc.plant(
+        "no_dedup": planc.plant("delivers a retransmitted message twice"),
+        "requeues_out_of_order": planc.plant(
+            "requeues a failed message behind newer ones",
+        ),
+        "first_chunk_only": planc.plant(
             "treats the first chunk of a message as the whole message",
         ),
-        "spells_out": planc.plant("sends two characters for each byte"),
-        "hasty": planc.plant("gives up on a peer that is silent for 0.3 s"),
+        "doubles_message_size": planc.plant("sends two characters for each byte"),
+        "short_timeout": planc.plant("gives up on a peer that is silent for 0.3 s"),
     },
 )
 

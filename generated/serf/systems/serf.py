@@ -53,16 +53,19 @@ serf = planc.service(
     status=planc.status(planc.python("agents:counts")),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "hermit": planc.plant(
+        "wrong_bind_address": planc.plant(
             "listens on an address that no other agent sends to",
             args="-bind=127.0.0.1:7947",
         ),
-        "wrong_door": planc.plant(
+        "wrong_advertised_port": planc.plant(
             "advertises a port on which it does not listen",
             args=planc.text("-advertise=", planc.var("node")["ip"], ":7947"),
         ),
-        "far_away": planc.plant("uses WAN timing for every link", args="-profile=wan"),
-        "resentful": planc.plant(
+        "always_wan_timing": planc.plant(
+            "uses WAN timing for every link",
+            args="-profile=wan",
+        ),
+        "no_reconnect": planc.plant(
             "does not reconnect to failed agents",
             params={"reconnect": "1h"},
         ),

@@ -22,7 +22,7 @@ shop = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "trusts_all": planc.plant("lets every role do everything"),
+        "no_role_check": planc.plant("lets every role do everything"),
         "fails_with_dependency": planc.plant("fails when the price service does"),
     },
 )

@@ -43,21 +43,23 @@ tiered = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "any_thresholds": planc.plant(
+        "unvalidated_thresholds": planc.plant(
             "accepts thresholds that leave no gap between promotion and demotion",
         ),
-        "counts_late": planc.plant(
+        "racy_read_counter": planc.plant(
             "loses updates to the read counter under concurrency",
         ),
-        "one_threshold": planc.plant("demotes every object that is not hot"),
-        "floating_money": planc.plant("computes costs in floating point"),
-        "moves_unlocked": planc.plant("allows writes to an object while it moves"),
-        "deletes_first": planc.plant(
+        "no_hysteresis": planc.plant("demotes every object that is not hot"),
+        "floating_point_costs": planc.plant("computes costs in floating point"),
+        "writes_during_move": planc.plant("allows writes to an object while it moves"),
+        "deletes_before_copy": planc.plant(
             "deletes the old blob of an object before it has the new one",
         ),
-        "never_sweeps": planc.plant("does not clean up moves that a crash interrupted"),
-        "starts_empty": planc.plant("treats an unreadable index as empty"),
-        "silence_is_no": planc.plant(
+        "no_crash_cleanup": planc.plant(
+            "does not clean up moves that a crash interrupted",
+        ),
+        "corrupt_index_as_empty": planc.plant("treats an unreadable index as empty"),
+        "timeout_as_empty": planc.plant(
             "returns an empty object when its tier does not respond",
         ),
     },

@@ -24,14 +24,18 @@ volume = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "asks_one": planc.plant(
+        "trusts_first_version": planc.plant(
             "trusts the first node that reports a version as the newest",
         ),
-        "two_will_do": planc.plant("stores only two copies of each block"),
-        "trusts_disks": planc.plant("serves blocks without verifying their checksums"),
+        "only_two_copies": planc.plant("stores only two copies of each block"),
+        "ignores_checksums": planc.plant(
+            "serves blocks without verifying their checksums",
+        ),
         "never_repairs": planc.plant("does not re-replicate the blocks of a lost node"),
-        "reads_all": planc.plant("fetches every copy of a block for each read"),
-        "hoards": planc.plant("keeps copies that have moved to other nodes"),
+        "reads_every_copy": planc.plant("fetches every copy of a block for each read"),
+        "keeps_moved_copies": planc.plant(
+            "keeps copies that have moved to other nodes",
+        ),
     },
 )
 

@@ -40,8 +40,14 @@ greeter = planc.service(
     ready=planc.ready(planc.log_line("ready to \\w+"), within=10.0),
     stop=planc.stop("SIGTERM", kill_after=2.0),
     plants={
-        "rude": planc.plant("omits the name from the greeting", args="--rude"),
-        "grumpy": planc.plant("uses the wrong greeting", env={"GREETING": "go away"}),
+        "omits_name": planc.plant(
+            "omits the name from the greeting",
+            args="--omit-name",
+        ),
+        "wrong_greeting": planc.plant(
+            "uses the wrong greeting",
+            env={"GREETING": "go away"},
+        ),
     },
 )
 

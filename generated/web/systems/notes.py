@@ -25,7 +25,7 @@ notes = planc.service(
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
     plants={
-        "alone_is_enough": planc.plant("counts itself alone as a majority"),
+        "quorum_of_one": planc.plant("counts itself alone as a majority"),
         "no_write_back": planc.plant("returns a value that a later read may not see"),
     },
 )

@@ -25,7 +25,9 @@ class Cache:
                 return b":%d\r\n" % (self.data.pop(key, None) is not None)
             case [b"INCRBY", key, amount]:
                 # Correct: add to the current value.
-                before = b"0" if "forgets_the_sum" in self.planted else self.data.get(key, b"0")
+                before = (
+                    b"0" if "increments_from_zero" in self.planted else self.data.get(key, b"0")
+                )
                 self.data[key] = b"%d" % (int(before) + int(amount))
                 return b":%b\r\n" % self.data[key]
             case [b"PING"]:

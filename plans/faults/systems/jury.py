@@ -57,7 +57,7 @@ class Juror:
         said = [answer for peer in self.node.peers if (answer := await self.ask(peer)) is not None]
         needed = len(self.node.peers) // 2 + 1
         # Correct: return the majority vote, or nothing.
-        if "believes_the_last" in self.node.planted:
+        if "trusts_last_juror" in self.node.planted:
             return JSONResponse({"verdict": said[-1], "heard": len(said)})
         agreed = [value for value in set(said) if said.count(value) >= needed]
         return JSONResponse({"verdict": agreed[0] if agreed else None, "heard": len(said)})

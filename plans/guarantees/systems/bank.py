@@ -25,7 +25,7 @@ class Bank:
 
     async def transfer(self, source: str, target: str, amount: int) -> bool:
         # Correct: only one transfer at a time reads and updates the balances.
-        if "books_lie_open" in self.planted:
+        if "unlocked_transfers" in self.planted:
             return await self.book(source, target, amount)
         async with self.books:
             return await self.book(source, target, amount)
@@ -41,7 +41,7 @@ class Bank:
 
     async def read_all(self) -> dict[str, int]:
         # Correct: a read waits for the transfer in progress.
-        if "reads_between" in self.planted:
+        if "reads_mid_transfer" in self.planted:
             return self.balances
         async with self.books:
             return self.balances

@@ -34,7 +34,7 @@ class Events:
                 break
             await asyncio.sleep(0.01)
         # Correct: start after `revision`, which was already delivered.
-        first_new = revision if "tells_twice" in self.planted else revision + 1
+        first_new = revision if "repeats_last_event" in self.planted else revision + 1
         found = self.log[max(first_new - self.first, 0) :]
         # Correct: in the order of their revisions.
         return found[::-1] if "newest_first" in self.planted else found

@@ -46,7 +46,7 @@ class Gossip:
     async def hear(self, sets: dict[str, list[str]], counts: dict[str, dict[str, int]]) -> bool:
         for k, found in sets.items():
             # Correct: take the union of both sets.
-            if "last_one_is_right" in self.planted:
+            if "overwrites_on_gossip" in self.planted:
                 self.sets[k] = set(found)
             self.sets[k] |= set(found)
         for k, parts in counts.items():
@@ -54,7 +54,7 @@ class Gossip:
                 mine = self.counts[k].get(name, 0)
                 # Correct: a component counts once, however often it is received.
                 self.counts[k][name] = (
-                    mine + count if "adds_what_it_hears" in self.planted else max(mine, count)
+                    mine + count if "counts_duplicates" in self.planted else max(mine, count)
                 )
         return True
 
@@ -67,7 +67,7 @@ class Gossip:
                     await self.http.post(f"{other}/hear", json=state)
                 except httpx.HTTPError:
                     # Correct: retry an unreachable node in the next round.
-                    if "gives_up" in self.planted:
+                    if "no_retry" in self.planted:
                         self.others.remove(other)
 
 

@@ -15,14 +15,14 @@ class Ids:
     def __init__(self, node: Any) -> None:
         self.planted: frozenset[str] = node.planted
         # Correct: each node has a unique number.
-        self.number = 0 if "all_are_one" in self.planted else node.index
+        self.number = 0 if "same_node_number" in self.planted else node.index
         self.moment = 0
         self.within = 0
 
     async def issue(self) -> int:
         now = int(time.time() * 1000)
         # Correct: never reuse a timestamp when the clock is set back.
-        if now > self.moment or (now < self.moment and "follows_the_clock" in self.planted):
+        if now > self.moment or (now < self.moment and "reuses_timestamps" in self.planted):
             self.moment, self.within = now, 0
         else:
             self.within += 1

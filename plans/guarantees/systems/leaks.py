@@ -17,7 +17,7 @@ class Desk:
         self.path = Path(node.data, "book")
         self.path.write_text("welcome")
         # Correct: the list of visits is bounded.
-        bounded = "keeps_every_visit" not in self.planted
+        bounded = "leaks_memory" not in self.planted
         self.visits: deque[str] = deque(maxlen=REMEMBERED if bounded else None)
         self.count = 0
         self.left_open: list[IO[str]] = []

@@ -23,14 +23,14 @@ class Locks:
 
     def now(self) -> float:
         # Correct: use the monotonic clock.
-        return time.time() if "asks_the_wall_clock" in self.planted else time.monotonic()
+        return time.time() if "wall_clock_leases" in self.planted else time.monotonic()
 
     async def acquire(self, lock: str, owner: str, seconds: float) -> int:
         _, end = self.leases.get(lock, ("", 0.0))
         if end > self.now():
             raise Refused(f"{lock} is held")
         # Correct: the check and the grant are atomic.
-        if "looks_then_grants" in self.planted:
+        if "racy_grant" in self.planted:
             await asyncio.sleep(0.01)
         self.leases[lock] = owner, self.now() + seconds
         self.tokens[lock] = self.tokens.get(lock, 0) + 1
@@ -38,7 +38,7 @@ class Locks:
 
     async def release(self, lock: str, owner: str) -> bool:
         # Correct: only the holder can release a lock.
-        if self.leases.get(lock, ("", 0.0))[0] != owner and "anyone_releases" not in self.planted:
+        if self.leases.get(lock, ("", 0.0))[0] != owner and "no_owner_check" not in self.planted:
             raise Refused(f"{owner} does not hold {lock}")
         self.leases.pop(lock, None)
         # Correct: tokens always increase.
@@ -49,7 +49,7 @@ class Locks:
     async def write(self, file: str, text: str, token: int) -> bool:
         newest, _ = self.files.get(file, (0, ""))
         # Correct: a token that is older than one already seen belongs to an expired lease.
-        if token < newest and "takes_old_tokens" not in self.planted:
+        if token < newest and "accepts_old_tokens" not in self.planted:
             raise Refused(f"token {token} is older than {newest}")
         self.files[file] = token, text
         return True

@@ -18,14 +18,14 @@ class Permits:
         if self.taken == PERMITS:
             raise Refused("all are out")
         # Correct: the check and the acquisition are atomic.
-        if "looks_then_takes" in self.planted:
+        if "racy_acquire" in self.planted:
             await asyncio.sleep(0.01)
         self.taken += 1
         return True
 
     async def give(self) -> bool:
         # Correct: only a granted permit can be released.
-        if self.taken == 0 and "takes_anything_back" not in self.planted:
+        if self.taken == 0 and "unchecked_release" not in self.planted:
             raise Refused("none is out")
         self.taken -= 1
         return True

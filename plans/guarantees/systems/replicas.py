@@ -34,7 +34,7 @@ class Replica:
     async def write(self, k: str, v: str) -> bool:
         place: int = await self.ask("order", k=k, v=v)
         # Correct: a client reads its own writes.
-        if "answers_early" not in self.planted:
+        if "ack_before_apply" not in self.planted:
             async with self.news:
                 await self.news.wait_for(lambda: self.applied >= place)
         return True
@@ -56,7 +56,7 @@ class Replica:
             except httpx.HTTPError:
                 continue
             # Correct: in the order of the log.
-            for k, v in reversed(news) if "applies_in_any_order" in self.planted else news:
+            for k, v in reversed(news) if "applies_in_reverse" in self.planted else news:
                 self.values[k] = v
             async with self.news:
                 self.applied += len(news)

@@ -35,7 +35,7 @@ class Database:
         for f, key, value in steps:
             await asyncio.sleep(STEP)
             # Correct: uncommitted writes are invisible to other transactions.
-            if "shows_unfinished_work" in self.planted:
+            if "dirty_reads" in self.planted:
                 view[key] = self.unfinished.get(key, view.get(key, []))
             if f == "append":
                 view[key] = [*view.get(key, []), value]
@@ -49,9 +49,9 @@ class Database:
         self, started: int, used: set[str], written: set[str], view: dict[str, list[int]]
     ) -> None:
         # Correct: validate the read set, except under snapshot isolation.
-        checked = written if self.snapshots or "checks_only_writes" in self.planted else used
+        checked = written if self.snapshots or "no_read_validation" in self.planted else used
         # Correct: abort on a write-write conflict.
-        checked = set() if "checks_nothing" in self.planted else checked
+        checked = set() if "no_conflict_check" in self.planted else checked
         if any(self.changed.get(key, 0) > started for key in checked):
             raise Refused("somebody else was quicker")
         self.commits += 1

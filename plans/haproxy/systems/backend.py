@@ -45,7 +45,7 @@ class Backend:
     async def answer(self, method: str, path: list[str]) -> tuple[int, str]:
         match method, path:
             case _, ["health"]:
-                return (200 if "never_ill" in self.planted else self.health), self.name
+                return (200 if "always_reports_healthy" in self.planted else self.health), self.name
             case "PUT", ["health", status]:
                 self.health = int(status)
             case "PUT", ["free", resource, share]:
@@ -77,7 +77,7 @@ class Backend:
     def capacity(self) -> str:
         # Correct: the scarcest resource limits the share, and high latency reduces it.
         share = min(*self.free.values(), round(100 * FAST / max(self.pace, FAST)))
-        if "boasts" in self.planted:
+        if "always_reports_idle" in self.planted:
             share = 100
         return f"up ready {share}%" if share > 0 else "drain"
 

@@ -36,9 +36,9 @@ class Lines:
         self.storing = copy.copy(server)
         # Correct: store a value on several of the nodes nearest to its key.
         self.storing.ksize = 1 if "no_replicas" in node.planted else REPLICAS
-        self.forgetful = "forgetful" in node.planted
+        self.stores_nothing = "ack_without_store" in node.planted
         # Correct: run other lookups while one waits for responses.
-        self.turn = asyncio.Semaphore(1 if "queues" in node.planted else AT_ONCE)
+        self.turn = asyncio.Semaphore(1 if "serial_lookups" in node.planted else AT_ONCE)
         own = {p.zone for p in node.peers if p.name == node.name}
         self.near = {p.address for p in node.peers if p.zone in own}
 
@@ -69,7 +69,7 @@ class Lines:
 
     async def _store(self, key: str, value: str) -> bool:
         # Correct: acknowledge only a value that is stored where lookups will find it.
-        if self.forgetful:
+        if self.stores_nothing:
             return True
         return bool(await self.storing.set(key, value))
 
@@ -79,7 +79,7 @@ async def main(node: Any) -> None:
     # The node id derives from the name, so that a seed always kills the same part of the key space.
     server = Server(ksize=REPLICAS, node_id=digest(node.name))
     await server.listen(node.ports["udp"], interface=node.address)
-    server.protocol._wait_timeout = HASTE if "hasty" in node.planted else RPC_TIMEOUT
+    server.protocol._wait_timeout = HASTE if "short_timeout" in node.planted else RPC_TIMEOUT
     lines = await asyncio.start_server(Lines(server, node).serve, node.address, node.ports["lines"])
     try:
         await _keep_joining(server, node)
@@ -95,7 +95,7 @@ async def _keep_joining(server: Server, node: Any) -> None:
     while True:
         await server.bootstrap(through)
         # Correct: rediscover lost peers. Even with the bug, a node retries until it has a peer.
-        if "joins_once" in node.planted and server.bootstrappable_neighbors():
+        if "no_peer_refresh" in node.planted and server.bootstrappable_neighbors():
             await asyncio.get_running_loop().create_future()
         await asyncio.sleep(REJOIN * draw.uniform(0.5, 1))
         through = draw.sample(others, 2)

@@ -57,10 +57,10 @@ class Host:
             raise Refused(f"there is a machine {name} already")
         used = sum(machine.memory for machine in self.machines.values())
         # Correct: memory that is reserved for one machine is not available to another.
-        if used + memory > self.memory and "overbooks" not in self.planted:
+        if used + memory > self.memory and "overcommits_memory" not in self.planted:
             raise Refused(f"no memory left: {used} of {self.memory} MiB are taken")
         # Correct: notify waiters as soon as the guest is up.
-        glance = 10.0 if "dozes" in self.planted else 0.02
+        glance = 10.0 if "slow_boot_polling" in self.planted else 0.02
         machine = Machine(name, memory, self.folder / name, glance)
         self.machines[name] = machine
         try:
@@ -68,7 +68,7 @@ class Host:
             machine.disk.write_bytes(disk)
         except OSError as error:
             # Correct: clean up after a machine that could not be created.
-            if "half_made" not in self.planted:
+            if "keeps_diskless_vm" not in self.planted:
                 del self.machines[name]
                 shutil.rmtree(machine.folder, ignore_errors=True)
             raise Refused(f"no disk left: {error.strerror}") from error
@@ -78,7 +78,7 @@ class Host:
         machine = self.find(name)
         async with machine.turn:
             # Correct: stop QEMU, or it would be orphaned.
-            if "lets_run" not in self.planted:
+            if "leaks_qemu_process" not in self.planted:
                 await self.end(machine)
             shutil.rmtree(machine.folder)
             del self.machines[name]
@@ -90,10 +90,10 @@ class Host:
         seen_before = machine.state
         async with machine.turn:
             # Correct: the state may have changed while this request waited for the lock.
-            state = seen_before if "hurries" in self.planted else machine.state
+            state = seen_before if "checks_stale_state" in self.planted else machine.state
             after = CHANGES.get((state, event))
             # Correct: a stopped machine cannot be resumed.
-            if "resumes_the_stopped" in self.planted and machine.state == "stopped":
+            if "resumes_when_stopped" in self.planted and machine.state == "stopped":
                 after, event = "running", "start"
             if after is None:
                 raise Refused(f"cannot {event} {name}: it is {machine.state}")
@@ -114,7 +114,7 @@ class Host:
 
     def watch(self, machine: Machine) -> None:
         # Correct: restart a machine that exits unexpectedly.
-        if "looks_away" not in self.planted:
+        if "no_exit_detection" not in self.planted:
             self.watchers[machine.name] = asyncio.create_task(self.restart_when_dead(machine))
 
     async def restart_when_dead(self, machine: Machine) -> None:
@@ -148,7 +148,7 @@ class Host:
                 raise Refused(f"cannot clone {name}: it is {machine.state}")
             twin = self.add(copy, machine.memory, machine.disk.read_bytes())
             # Correct: a clone gets its own disk.
-            if "shares_disks" in self.planted:
+            if "clone_shares_disk" in self.planted:
                 twin.disk.unlink()
                 os.link(machine.disk, twin.disk)
 
@@ -162,19 +162,23 @@ class Host:
             arrival = f"http://{peer.address}:{peer.ports['http']}/arrivals/{name}"
             if (how == "cold") == (machine.monitor is not None):
                 raise Refused(f"cannot move {name} like this: it is {state}")
-            if machine.monitor and (how == "warm" or "stops_to_move" in self.planted):
+            if machine.monitor and (how == "warm" or "pauses_to_migrate" in self.planted):
                 await machine.monitor.ask("stop")
             arrived = False
             with contextlib.suppress(httpx.HTTPError, QmpError):
                 # Correct: migrate the current contents of the disk.
-                written = guest.disk() if "old_disk" in self.planted else machine.disk.read_bytes()
+                written = (
+                    guest.disk()
+                    if "migrates_stale_disk" in self.planted
+                    else machine.disk.read_bytes()
+                )
                 disk = written if how == "cold" else b""
                 answer = await self.http.post(
                     arrival, params={"memory": machine.memory}, content=disk
                 )
                 port = answer.raise_for_status().json()["port"]
                 # Correct: stop the source only when the destination is running.
-                if "burns_bridges" in self.planted:
+                if "stops_source_early" in self.planted:
                     await self.end(machine)
                 arrived = port is None or await machine.send(peer.address, port)
             if not (arrived and await self.hand_over(arrival, state)):
@@ -216,7 +220,7 @@ class Host:
                 if machine.monitor:
                     await machine.arrived()
                     # Correct: resume from the migrated state.
-                    if "reboots_on_arrival" in self.planted:
+                    if "reboots_on_migration" in self.planted:
                         await machine.end()
                         await machine.boot()
                     elif state == "running":

@@ -29,7 +29,7 @@ class Peer:
         self.name: str = node.name
         self.planted: frozenset[str] = node.planted
         self.peers = {peer.name: (peer.address, peer.ports["peer"]) for peer in node.peers}
-        self.patience = HASTE if "hasty" in node.planted else PATIENCE
+        self.patience = HASTE if "short_timeout" in node.planted else PATIENCE
         # A restarted peer continues with higher numbers.
         self.numbers = itertools.count(time.time_ns())
         self.outboxes: dict[str, asyncio.Queue[tuple[int, bytes]]] = {}
@@ -56,7 +56,7 @@ class Peer:
             while not await self.attempt(to, number, body):
                 await asyncio.sleep(PAUSE)
                 # Correct: later messages wait until this one is delivered.
-                if "to_the_end" in self.planted:
+                if "requeues_out_of_order" in self.planted:
                     outbox.put_nowait((number, body))
                     break
 
@@ -67,7 +67,7 @@ class Peer:
             async with asyncio.timeout(self.patience):
                 reader, writer = await asyncio.open_connection(*self.peers[to])
             # Correct: send the bytes without encoding overhead.
-            sent = body.hex().encode() if "spells_out" in self.planted else body
+            sent = body.hex().encode() if "doubles_message_size" in self.planted else body
             writer.write(f"{self.name} {number} {len(sent)}\n".encode() + sent)
             while True:
                 async with asyncio.timeout(self.patience):
@@ -94,7 +94,7 @@ class Peer:
                 body += piece
                 writer.write(b"+")
                 # Correct: a message is complete only when all of its chunks have arrived.
-                if "one_gulp" in self.planted:
+                if "first_chunk_only" in self.planted:
                     break
             self.take(sender, int(number), bytes(body))
             writer.write(b"!")
@@ -105,8 +105,8 @@ class Peer:
 
     def take(self, sender: str, number: int, body: bytes) -> None:
         # Correct: drop a duplicate, which arrives when an acknowledgement was lost.
-        if number not in self.seen[sender] or "forgets_numbers" in self.planted:
+        if number not in self.seen[sender] or "no_dedup" in self.planted:
             self.seen[sender].append(number)
             self.inbox.append(
-                bytes.fromhex(body.decode()) if "spells_out" in self.planted else body
+                bytes.fromhex(body.decode()) if "doubles_message_size" in self.planted else body
             )

@@ -52,7 +52,7 @@ class Shop:
         if scheme != "Bearer" or token not in self.roles:
             return JSONResponse({"error": "who are you?"}, status_code=401)
         # Correct: refuse what the role does not permit.
-        allowed = request.method in RIGHTS[self.roles[token]] or "trusts_all" in self.planted
+        allowed = request.method in RIGHTS[self.roles[token]] or "no_role_check" in self.planted
         if not allowed:
             return JSONResponse({"error": "not yours to do"}, status_code=403)
         return JSONResponse({"id": request.path_params["id"], "role": self.roles[token]})

@@ -54,7 +54,7 @@ def parse(settings: Mapping[str, Any], shelves: set[str], planted: frozenset[str
     if not isinstance(hot, int) or not isinstance(cold, int) or cold < 0:
         raise Invalid("hot and cold are numbers of reads")
     # Correct: with equal thresholds, an object would move up and down forever.
-    if hot <= cold and "any_thresholds" not in planted:
+    if hot <= cold and "unvalidated_thresholds" not in planted:
         raise Invalid(f"hot ({hot}) has to be more than cold ({cold})")
     if not isinstance(window, int | float) or window <= 0:
         raise Invalid("window is a time in seconds")

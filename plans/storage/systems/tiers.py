@@ -72,7 +72,7 @@ class Tiers:
             if content is not None:
                 # Correct: concurrent reads may have updated the count meanwhile.
                 self.reads[key] = 1 + (
-                    read_before if "counts_late" in self.planted else self.reads[key]
+                    read_before if "racy_read_counter" in self.planted else self.reads[key]
                 )
                 self.reads_of_tier[entry.tier] += 1
                 self.recent[key].append(time.monotonic())
@@ -100,7 +100,7 @@ class Tiers:
     async def move(self, key: str, tier: str) -> None:
         """Move an object to another tier. It stays in place if either tier does not respond."""
         # Correct: block writes to an object while it moves.
-        turn = contextlib.nullcontext() if "moves_unlocked" in self.planted else self.turns[key]
+        turn = contextlib.nullcontext() if "writes_during_move" in self.planted else self.turns[key]
         async with turn:
             entry = self.index.entries[key]
             with contextlib.suppress(Unavailable):
@@ -112,7 +112,7 @@ class Tiers:
     def cost(self) -> dict[str, str]:
         """Return the monthly cost at the current usage, by tier and in total."""
         # Correct: use decimal arithmetic for money.
-        number = float if "floating_money" in self.planted else Decimal
+        number = float if "floating_point_costs" in self.planted else Decimal
         costs = {}
         for tier in self.policy.tiers:
             size = sum(e.size for e in self.index.entries.values() if e.tier == tier.name)
@@ -126,7 +126,7 @@ class Tiers:
         """Store an object on a tier, and remove its previous blob."""
         old = self.index.entries.get(key)
         # Correct: delete the old blob last.
-        if old and "deletes_first" in self.planted:
+        if old and "deletes_before_copy" in self.planted:
             await self.ask("DELETE", old.tier, blob(key, old.version))
         await self.ask("PUT", tier, blob(key, version), content)
         self.index.save({key: Entry(version, tier, len(content))})
@@ -141,7 +141,7 @@ class Tiers:
             answer = await self.ask("GET", tier, name)
         except Unavailable:
             # Correct: a tier that does not respond may still have the object.
-            if "silence_is_no" in self.planted:
+            if "timeout_as_empty" in self.planted:
                 return b""
             raise
         return None if answer.status_code == 404 else answer.content
@@ -166,7 +166,7 @@ class Tiers:
             self.index.load()
         except (FileNotFoundError, Damaged):
             # Correct: rebuild the index from the tiers.
-            if "starts_empty" not in self.planted:
+            if "corrupt_index_as_empty" not in self.planted:
                 await self.rebuild()
         self.ready = True
         while True:
@@ -174,7 +174,7 @@ class Tiers:
             for key in list(self.index.entries):
                 await self.follow_use(key)
             # Correct: clean up after operations that a crash interrupted.
-            if "never_sweeps" not in self.planted:
+            if "no_crash_cleanup" not in self.planted:
                 await self.sweep()
 
     async def follow_use(self, key: str) -> None:
@@ -184,7 +184,7 @@ class Tiers:
             recent.popleft()
         known = now - self.arrived.setdefault(key, now) >= policy.window
         # Correct: an object between the thresholds stays in place.
-        cold = policy.hot - 1 if "one_threshold" in self.planted else policy.cold
+        cold = policy.hot - 1 if "no_hysteresis" in self.planted else policy.cold
         step = -1 if len(recent) >= policy.hot else 1 if known and len(recent) <= cold else 0
         if step and (tier := policy.beside(self.index.entries[key].tier, step)):
             await self.move(key, tier)

@@ -47,8 +47,10 @@ class Volume:
         self.machines = [peer.name for peer in node.peers]
         self.wire = Wire({p.name: (p.address, p.ports["peer"]) for p in node.peers}, PATIENCE)
         # Correct: every set of this many nodes includes one with the newest version.
-        self.enough = 1 if "asks_one" in node.planted else len(self.machines) - COPIES + 1
-        self.copies = 2 if "two_will_do" in node.planted else COPIES
+        self.enough = (
+            1 if "trusts_first_version" in node.planted else len(self.machines) - COPIES + 1
+        )
+        self.copies = 2 if "only_two_copies" in node.planted else COPIES
         self.blobs = Blobs(Path(node.data, "blocks"))
         self.held: dict[str, str] = {}
         """This node's version of each block."""
@@ -70,7 +72,7 @@ class Volume:
             newest = max(versions.values())
             holders = [name for name, version in versions.items() if version == newest]
             # Correct: one replica is enough if its checksum is valid.
-            if "reads_all" in self.planted:
+            if "reads_every_copy" in self.planted:
                 await asyncio.gather(*(self.fetch(name, key, newest) for name in holders))
             # Try the local replica first, because it is the nearest.
             for name in sorted(holders, key=lambda name: name != self.name):
@@ -141,7 +143,7 @@ class Volume:
             return None
         except Damaged as damage:
             # Correct: verify the checksum.
-            if "trusts_disks" in self.planted:
+            if "ignores_checksums" in self.planted:
                 return damage.content
             await self.drop(key, version)
             self.damaged.add(key)
@@ -194,7 +196,11 @@ class Volume:
                     await self.send(name, key, version, content)
             # Enough higher-ranked nodes have the block, and none of them will drop it in favour of
             # this one.
-            elif not (lacking or self.name in ranking[: self.copies] or "hoards" in self.planted):
+            elif not (
+                lacking
+                or self.name in ranking[: self.copies]
+                or "keeps_moved_copies" in self.planted
+            ):
                 await self.drop(key, version)
 
     # --- peers --------------------------------------------------------------------------------

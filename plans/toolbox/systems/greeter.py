@@ -1,6 +1,7 @@
 """A small HTTP program that a command starts, configured by its environment and a file.
 
-greeter.py ADDRESS PORT FOLDER [--rude]: GREETING is in the environment, greeter.json in FOLDER.
+greeter.py ADDRESS PORT FOLDER [--omit-name]
+GREETING is in the environment, and greeter.json is in FOLDER.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ class Greeter(BaseHTTPRequestHandler):
             return
         SERVED["greetings"] += 1
         settings = json.loads(Path(sys.argv[3], "greeter.json").read_text())
-        name = "you" if "--rude" in sys.argv else settings["name"]
+        name = "you" if "--omit-name" in sys.argv else settings["name"]
         self.answer(f"{os.environ['GREETING']}, {name}!")
 
     def answer(self, text: str) -> None:

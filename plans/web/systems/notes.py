@@ -91,7 +91,7 @@ class Notes:
     async def of_majority(self, calls: list[Awaitable[Any]]) -> list[Any]:
         """Return the first responses that form a majority together with this replica."""
         # Correct: more than half of the replicas, this one included.
-        needed = 0 if "alone_is_enough" in self.planted else self.majority - 1
+        needed = 0 if "quorum_of_one" in self.planted else self.majority - 1
         waiting = {asyncio.ensure_future(_answer(call)) for call in calls}
         found: list[Any] = []
         while waiting and len(found) < needed:

@@ -114,7 +114,7 @@ class Gateway:
         scheme, _, token = request.headers.get("authorization", "").partition(" ")
         if scheme != "Bearer":
             # Correct: an unauthenticated request has no permissions.
-            if "nobody_is_a_guest" in self.planted:
+            if "reads_without_token" in self.planted:
                 return PEOPLE["viewer"]
             raise NotLetIn("a token is needed")
         name = self.tokens.name_in(token)
@@ -131,7 +131,7 @@ class Gateway:
     def from_office(self, request: Request) -> bool:
         address = request.client.host if request.client else ""
         # Correct: use the address of the connection, because a client can forge a header.
-        if "believes_forwarded" in self.planted:
+        if "trusts_forwarded_header" in self.planted:
             address = request.headers.get("x-forwarded-for", address)
         return address == urlsplit(self.settings.office).hostname
 
@@ -184,7 +184,7 @@ class Gateway:
             return model.model_validate_json(body)
         except ValidationError as wrong:
             # Correct: describe the error in the request without revealing internals.
-            if "tells_too_much" in self.planted:
+            if "leaks_internals" in self.planted:
                 raise Refused(422, str(wrong)) from None
             first = wrong.errors(include_url=False, include_input=False, include_context=False)[0]
             where = ".".join(map(str, first["loc"])) or "the body"
@@ -193,7 +193,7 @@ class Gateway:
     def word(self, title: str) -> str:
         words = title.split()
         # Correct: a title may consist only of spaces.
-        if "titles_have_words" in self.planted:
+        if "blank_title_crash" in self.planted:
             return words[0].lower()
         return words[0].lower() if words else ""
 
@@ -291,7 +291,7 @@ async def main(node: Any) -> None:
 
         def renew() -> None:
             # Correct: load the new certificate without downtime, and keep existing connections.
-            if "keeps_certificate" not in node.planted:
+            if "no_certificate_reload" not in node.planted:
                 config.ssl.load_cert_chain(node.tls["next"])
 
         asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, renew)

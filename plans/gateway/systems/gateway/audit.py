@@ -25,7 +25,7 @@ class Audit:
 
     def note(self, **entry: Any) -> None:
         """Write an entry, which is durable once this returns."""
-        if "refusals_unnoted" in self._planted and entry["status"] == 403:
+        if "refusals_not_audited" in self._planted and entry["status"] == 403:
             return
         self._lines += 1
         text = json.dumps({"number": self._lines, **entry}).encode()
@@ -38,7 +38,7 @@ class Audit:
             self._file.truncate(end)
             self._end = end
             # Correct: a failed write does not consume a sequence number.
-            if "counts_refused_lines" not in self._planted:
+            if "audit_sequence_gap" not in self._planted:
                 self._lines -= 1
             raise
         # Correct: sync the line, or a power loss would drop it.

@@ -67,14 +67,14 @@ class Breaker:
         if self.state == "recovering":
             return random.random() < passed / self._ramp
         # Correct: with `health`, no client request is used as a trial.
-        by_request = self._policy != "health" or "tries_with_requests" in self._planted
+        by_request = self._policy != "health" or "probes_with_requests" in self._planted
         if self.state == "open" and by_request and passed >= self._pause:
             self._become("half-open")
             self._trying = False
         if self.state != "half-open":
             return False
         # Correct: only one trial request is sent until its outcome is known.
-        if self._trying and "half_open_to_all" not in self._planted:
+        if self._trying and "no_half_open_limit" not in self._planted:
             return False
         self._trying = True
         self.tries += 1
@@ -84,7 +84,7 @@ class Breaker:
         self._failures = 0
         if self.state == "half-open":
             self._pause = self._first_pause
-            gradual = self._policy == "gradual" and "all_at_once" not in self._planted
+            gradual = self._policy == "gradual" and "no_ramp_up" not in self._planted
             self._become("recovering" if gradual else "closed")
         elif self.state == "recovering" and time.monotonic() - self._since > self._ramp:
             self._become("closed")
@@ -94,7 +94,7 @@ class Breaker:
             return
         self._failures += 1
         # Correct: each failed trial doubles the pause.
-        patient = self._policy == "backoff" and "impatient" not in self._planted
+        patient = self._policy == "backoff" and "no_backoff" not in self._planted
         if self.state == "half-open" and patient:
             self._pause = min(2 * self._pause, LONGEST * self._first_pause)
         if self.state != "closed" or self._failures >= self._threshold:

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Set
 def secured(files: Mapping[str, str], knows_clients: bool, planted: Set[str]) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(files["cert"], files["key"])
-    if "old_versions" in planted:
+    if "accepts_old_tls" in planted:
         context.set_ciphers("ALL:@SECLEVEL=0")
         context.minimum_version = ssl.TLSVersion.TLSv1_1
     else:

@@ -39,7 +39,7 @@ class Limits:
         # Correct: each user has a separate limit, which all of that user's connections share.
         if "limit_per_connection" in self._planted:
             client = connection
-        if "one_limit_for_all" in self._planted:
+        if "shared_rate_limit" in self._planted:
             client = "everybody"
         if client not in self._buckets:
             self._buckets[client] = Bucket(self._rate, self._rate, time.monotonic())
@@ -62,7 +62,7 @@ class Desk:
     @asynccontextmanager
     async def seat(self) -> AsyncIterator[None]:
         # Correct: reject a request that would wait too long, so that it can be retried elsewhere.
-        if self.inside >= self._room and "endless_queue" not in self._planted:
+        if self.inside >= self._room and "unbounded_queue" not in self._planted:
             raise Busy
         self.inside += 1
         try:
@@ -70,7 +70,7 @@ class Desk:
                 yield
         except MemoryError:
             # Correct: release the slot on every error.
-            if "keeps_places" in self._planted:
+            if "leaks_report_slots" in self._planted:
                 self.inside += 1
             raise
         finally:

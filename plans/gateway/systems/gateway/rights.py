@@ -60,7 +60,7 @@ def allowed(person: Person, visit: Visit, planted: Set[str]) -> bool:
 
 def _allows(right: Right, visit: Visit, planted: Set[str]) -> bool:
     actions = right.actions
-    if "writers_delete" in planted and "write" in actions:
+    if "writers_can_delete" in planted and "write" in actions:
         actions = ALL
     return (
         visit.action in actions
@@ -72,13 +72,13 @@ def _allows(right: Right, visit: Visit, planted: Set[str]) -> bool:
 
 def _is_inside(path: str, folder: str, planted: Set[str]) -> bool:
     # Correct: match the folder and its descendants, not every path with the same prefix.
-    if "folders_as_text" in planted:
+    if "folder_prefix_match" in planted:
         return path.startswith(folder)
     return not folder or path == folder or path.startswith(f"{folder}/")
 
 
 def _in_time(hour: int, start: int, end: int, planted: Set[str]) -> bool:
     # Correct: a period can span midnight.
-    if start < end or "nights_end_at_midnight" in planted:
+    if start < end or "window_ends_at_midnight" in planted:
         return start <= hour < end
     return hour >= start or hour < end

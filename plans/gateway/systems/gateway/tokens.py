@@ -79,10 +79,10 @@ class Tokens:
     def _verified(self, token: str) -> dict[str, Any]:
         header = jwt.get_unverified_header(token)
         # Correct: the server chooses the algorithm and ignores the one in the token.
-        if "believes_the_header" in self._planted and header["alg"] == "none":
+        if "accepts_unsigned_tokens" in self._planted and header["alg"] == "none":
             return jwt.decode(token, options={"verify_signature": False})
         key = self._keys[str(header["kid"])]
         if time.time() > key.until:
             raise NotLetIn("the key of this token is out of use")
-        lasting = {"verify_exp": "never_expires" not in self._planted, "verify_iat": False}
+        lasting = {"verify_exp": "no_expiry_check" not in self._planted, "verify_iat": False}
         return jwt.decode(token, key.secret, [ALGORITHM], options=lasting)

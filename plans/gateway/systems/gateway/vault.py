@@ -31,7 +31,7 @@ class Vault:
         path = self._path(name)
         draft = path.with_suffix(".new")
         # Correct: write only encrypted data to disk, including drafts.
-        if "plain_drafts" in self._planted:
+        if "unencrypted_drafts" in self._planted:
             path.with_suffix(".draft").write_bytes(text)
         with open(draft, "wb") as file:
             file.write(self.seal(text, name))
@@ -41,7 +41,7 @@ class Vault:
 
     def read(self, name: str) -> bytes | None:
         # Correct: a file that cannot be opened may still exist.
-        missing = OSError if "unopened_is_missing" in self._planted else FileNotFoundError
+        missing = OSError if "open_error_as_missing" in self._planted else FileNotFoundError
         try:
             return self.open(self._path(name).read_bytes(), name)
         except missing:
@@ -61,7 +61,7 @@ class Vault:
     def open(self, sealed: bytes, name: str) -> bytes:
         nonce, rest = sealed[:NONCE], sealed[NONCE:]
         # Correct: never return data that fails authentication.
-        if "unchecked_seal" in self._planted:
+        if "no_integrity_check" in self._planted:
             counter = modes.CTR(nonce + (2).to_bytes(4, "big"))
             return Cipher(algorithms.AES(self._key), counter).decryptor().update(rest[:-TAG])
         try:

@@ -39,11 +39,11 @@ class Agent:
     async def do(self, entry: str, task: Task) -> None:
         self.taken += 1
         # Correct: acknowledge a task when it completes, not when it is received.
-        if "acks_first" in self.planted:
+        if "ack_before_processing" in self.planted:
             async with self.store.pipeline() as step:
                 self.tasks.acknowledge(step, entry)
                 await step.execute()
-        if "keeps_everything" in self.planted:
+        if "leaks_completed_tasks" in self.planted:
             self.seen.append(task)
         try:
             value = await work(task)
@@ -60,7 +60,7 @@ class Agent:
             try:
                 for entry, task in await self.tasks.take(self.name):
                     await self.do(entry, task)
-                    if "naps" in self.planted:
+                    if "sleeps_after_task" in self.planted:
                         await asyncio.sleep(0.05)
             except (redis.RedisError, OSError) as error:
                 print("Redis is not there:", error, flush=True)
@@ -73,7 +73,7 @@ class Agent:
         while True:
             try:
                 # Correct: the registration expires when heartbeats stop.
-                ends = None if "stays_listed" in self.planted else PRESENT_MS
+                ends = None if "no_membership_expiry" in self.planted else PRESENT_MS
                 await self.store.set(f"agent:{self.name}", self.taken, px=ends)
                 print(self.name, "is here", flush=True)
             except (redis.RedisError, OSError):
@@ -85,6 +85,6 @@ async def main(node: Any) -> None:
     """Run one agent until SIGTERM."""
     agent = Agent(node)
     # Correct: finish the current task before exiting.
-    if "drops_its_work" not in node.planted:
+    if "no_graceful_shutdown" not in node.planted:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, agent.stopping.set)
     await agent.run()

@@ -55,7 +55,7 @@ class Api:
         if asked > self.params["most_asked"]:
             raise Refused(429, "too many requests in this second")
         # Correct: refuse a task on submission if it cannot complete in time.
-        if open_ones >= self.params["most_open"] and "takes_everything" not in self.planted:
+        if open_ones >= self.params["most_open"] and "no_backpressure" not in self.planted:
             raise Refused(503, "too many tasks are open")
         return JSONResponse({"id": await tasks.add(task)}, 202)
 
@@ -68,7 +68,7 @@ class Api:
             step.xlen(tasks.stream)
             asked, _, open_ones = await step.execute()
         # Correct: all API processes share one counter.
-        if "counts_alone" in self.planted:
+        if "limit_per_process" in self.planted:
             asked = self.counted[place] = self.counted.get(place, 0) + 1
         return asked, open_ones
 
@@ -82,7 +82,7 @@ class Api:
         if not re.fullmatch(r"\d+(-\d+)?", after):
             raise Refused(400, "after is what the page before gave")
         # Correct: a page starts after the last result of the previous page.
-        begin = after if "repeats_the_last" in self.planted else f"({after}"
+        begin = after if "overlapping_pages" in self.planted else f"({after}"
         stream = self.tasks(asked.get("topic")).results
         found = await self.store.xrange(stream, begin, "+", int(count))
         page = [{**fields, "value": json.loads(fields["value"])} for _, fields in found]
@@ -123,7 +123,7 @@ class Api:
     def broken(self, error: Exception, status: int, message: str) -> Response:
         print("".join(traceback.format_exception_only(error)), end="", flush=True)
         # Correct: do not reveal internal errors to callers.
-        why = str(error) if "tells_too_much" in self.planted else message
+        why = str(error) if "leaks_internals" in self.planted else message
         return JSONResponse({"error": why}, status)
 
 

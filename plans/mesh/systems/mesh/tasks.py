@@ -34,7 +34,7 @@ def connect(node: Any) -> redis.Redis:
         socket_timeout=2,
         socket_connect_timeout=1,
         # Correct: a command that timed out may have been executed, so it is not retried.
-        retry=Retry(NoBackoff(), 3 if "sends_again" in node.planted else 0),
+        retry=Retry(NoBackoff(), 3 if "retries_after_timeout" in node.planted else 0),
     )
 
 
@@ -48,25 +48,25 @@ class Tasks:
     async def add(self, task: Task) -> str:
         """Enqueue a task and return its id."""
         # Correct: store the task unchanged.
-        if "clips" in self.planted and isinstance(task.get("value"), str):
+        if "truncates_payloads" in self.planted and isinstance(task.get("value"), str):
             task = {**task, "value": task["value"][: 64 * 1024]}
         # Correct: remove entries only when they are processed, never by stream length.
-        longest = 50 if "cuts_by_length" in self.planted else None
+        longest = 50 if "trims_pending_tasks" in self.planted else None
         fields = {"task": json.dumps(task)}
         number = await self.store.xadd(self.stream, fields, maxlen=longest, approximate=False)
         # Correct: use the id from Redis, which has a sequence number within each millisecond.
-        return str(number).partition("-")[0] if "numbers_by_clock" in self.planted else str(number)
+        return str(number).partition("-")[0] if "timestamp_as_id" in self.planted else str(number)
 
     async def take(self, agent: str) -> list[tuple[str, Task]]:
         """Return a task that a dead agent abandoned, a new task, or None."""
         try:
             # Correct: reclaim the pending tasks of a dead agent after a timeout.
-            if "leaves_the_dead_alone" not in self.planted:
+            if "never_reclaims_tasks" not in self.planted:
                 left = await self.store.xautoclaim(self.stream, GROUP, agent, PATIENCE_MS, count=1)
                 if left[1]:
                     return read(left[1])
             # Correct: all agents share one consumer group, which gives each task to one of them.
-            group = agent if "each_for_itself" in self.planted else GROUP
+            group = agent if "group_per_agent" in self.planted else GROUP
             new = await self.store.xreadgroup(group, agent, {self.stream: ">"}, count=1, block=200)
             return read(new[0][1]) if new else []
         except redis.ResponseError as error:
@@ -77,8 +77,8 @@ class Tasks:
 
     async def make_groups(self, agent: str) -> None:
         # Correct: read from the start of the stream, which may already hold tasks.
-        first = "$" if "begins_with_the_next" in self.planted else "0"
-        for group in [GROUP, agent] if "each_for_itself" in self.planted else [GROUP]:
+        first = "$" if "skips_earlier_tasks" in self.planted else "0"
+        for group in [GROUP, agent] if "group_per_agent" in self.planted else [GROUP]:
             try:
                 await self.store.xgroup_create(self.stream, group, id=first, mkstream=True)
             except redis.ResponseError as error:
@@ -90,7 +90,7 @@ class Tasks:
         async with self.store.pipeline() as step:
             await step.watch(f"done:{task}")
             # Correct: another agent may have claimed and completed the task meanwhile.
-            done = await step.exists(f"done:{task}") and "does_it_again" not in self.planted
+            done = await step.exists(f"done:{task}") and "duplicate_results" not in self.planted
             step.multi()
             if not done:
                 step.set(f"done:{task}", agent, ex=REMEMBERED_S)
@@ -107,7 +107,7 @@ class Tasks:
         """Leave a task for a retry, or move it to the dead-letter stream."""
         tried = await self.store.xpending_range(self.stream, GROUP, task, task, 1)
         # Correct: limit the retries of a task that always fails.
-        if not tried or tried[0]["times_delivered"] < ATTEMPTS or "never_gives_up" in self.planted:
+        if not tried or tried[0]["times_delivered"] < ATTEMPTS or "retries_forever" in self.planted:
             return
         async with self.store.pipeline() as step:
             step.xadd(self.dead, {"id": task, "task": json.dumps(what), "reason": reason})

@@ -35,7 +35,7 @@ class Coordinator:
         self.folder: Path = node.data / "models"
         self.folder.mkdir(exist_ok=True)
         self.state = State(node.data / "state.json")
-        if "forgets_who_came" in self.planted:
+        if "restart_voids_tokens" in self.planted:
             self.state.secret = secrets.token_hex(32)
         self.http = httpx.AsyncClient(timeout=1)
         workers = [peer for peer in node.peers if "work" in peer.ports]
@@ -83,13 +83,13 @@ class Coordinator:
         holders = self.copies.holders(name)
         random.shuffle(holders)
         # Correct: a worker that has just died does not fail the request.
-        for worker in holders[:1] if "asks_once" in self.planted else holders:
+        for worker in holders[:1] if "no_retry" in self.planted else holders:
             try:
                 url = f"{worker.url}/models/{name}/answer"
                 answer = await self.http.post(url, json=question, timeout=self.settings.patience)
                 return 200, answer.raise_for_status().json()
             except httpx.HTTPError:
-                if "counts_attempts" in self.planted:
+                if "attempts_as_responses" in self.planted:
                     self.answers.labels(503).inc()
         return 503, {"error": "nobody has this model at the moment"}
 
@@ -100,7 +100,7 @@ class Coordinator:
         if name not in self.state.models:
             return JSONResponse({"error": "there is no such model"}, 404)
         # Correct: a renamed field keeps its old name in this version.
-        size = "size" if "renames_for_all" in self.planted else "bytes"
+        size = "size" if "breaks_old_clients" in self.planted else "bytes"
         return JSONResponse({"name": name, size: self.state.models[name]["size"]})
 
     async def old_answer(self, request: Request) -> Response:
@@ -171,20 +171,20 @@ class Coordinator:
     async def change_settings(self, request: Request) -> Response:
         if request.method == "PUT":
             try:
-                lenient = "takes_any_settings" in self.planted
+                lenient = "unvalidated_settings" in self.planted
                 settings = read(await request.body(), lenient=lenient)
             except Unusable as why:
                 return JSONResponse({"error": str(why)}, 422)
             self.copies.settings = settings
             # Correct: a settings reload keeps the worker state.
-            if "starts_empty" in self.planted:
+            if "reload_drops_workers" in self.planted:
                 self.copies.workers = [Worker(each.url) for each in self.copies.workers]
         return JSONResponse(self.settings.model_dump())
 
     async def page(self, request: Request) -> Response:
         page = PAGE.replace("WELCOME", html.escape(self.settings.welcome))
         # Correct: the page uses the field's current name.
-        if "stale_page" in self.planted:
+        if "page_reads_old_field" in self.planted:
             page = page.replace("reply.times", "reply.count")
         return HTMLResponse(page)
 

@@ -68,11 +68,11 @@ class Copies:
         holders = self.holders(name)
         # Correct: a replica counts only while its worker is alive.
         missing = self.settings.copies - len(holders)
-        if "counts_the_dead" in self._planted:
+        if "counts_dead_replicas" in self._planted:
             missing = self.settings.copies - len(self._placed.get(name, ()))
         free = [each for each in self.workers if each.alive and each not in holders]
         # Correct: respect the capacity of the worker.
-        if "blind" not in self._planted:
+        if "ignores_capacity" not in self._planted:
             free = [each for each in free if each.room >= model["size"] - each.has.get(name, 0)]
             # Prefer a worker with a partial replica, then the one with the most free space.
             free.sort(key=lambda each: (-each.has.get(name, 0), -each.room))
@@ -87,9 +87,9 @@ class Copies:
         data = (self._folder / name).read_bytes()
         # Correct: resume from what the worker has, not from what was sent.
         at = worker.has.get(name, 0)
-        if "trusts_its_memory" in self._planted:
+        if "resumes_at_bytes_sent" in self._planted:
             at = self._sent.get((name, worker.url), 0)
-        if "starts_over" in self._planted:
+        if "no_transfer_resume" in self._planted:
             at = 0
         worker.room -= len(data) - at
         reply = {"sha256": ""}
@@ -104,5 +104,5 @@ class Copies:
             self._sent[name, worker.url] = at
         if reply["sha256"] == hashlib.sha256(data).hexdigest():
             worker.has[name] = len(data)
-        elif "trusts_its_memory" not in self._planted:
+        elif "resumes_at_bytes_sent" not in self._planted:
             await self._http.delete(f"{worker.url}/models/{name}")

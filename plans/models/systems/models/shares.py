@@ -35,7 +35,7 @@ class Ranges:
         for key in sorted(keys):
             owned.setdefault(self.owner(key), []).append(key)
         # Correct: split one range. Recomputing all ranges moves nearly every key.
-        if "redraws_ranges" in planted:
+        if "reshards_on_join" in planted:
             workers = [worker, *dict.fromkeys(self.starts.values())]
             size = max(1, len(keys) // len(workers))
             cuts = ["", *sorted(keys)[size::size]]

@@ -63,7 +63,7 @@ class Worker:
     async def step(self, request: Request) -> Response:
         """Run a job step idempotently, so that the coordinator can retry it."""
         name = request.path_params["name"]
-        if name not in self.steps or "does_steps_again" in self.planted:
+        if name not in self.steps or "reruns_retried_steps" in self.planted:
             self.steps[name] = self.steps.get(name, 0) + 1
             await asyncio.sleep(self.pace)
         return JSONResponse({"done": name})

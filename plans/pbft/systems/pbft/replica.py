@@ -88,7 +88,7 @@ class Replica:
     def hear(self, message: Message) -> None:
         """Handle an authentic message. Raise ValueError, LookupError or TypeError if malformed."""
         # Correct: ignore convicted replicas.
-        if message.by in self.culprits and "forgives" not in self.planted:
+        if message.by in self.culprits and "ignores_convictions" not in self.planted:
             return
         if message.kind in VOTES:
             self.count(message)
@@ -156,7 +156,7 @@ class Replica:
     def acceptable(self, proposal: Message) -> bool:
         """Return whether a proposal is signed by its clients and valid for this view."""
         # Correct: verify client signatures, so that a primary cannot forge requests.
-        trusting = "believes_the_primary" in self.planted
+        trusting = "unverified_requests" in self.planted
         for request in proposal.requests:
             opened(request, trusting)
         number, requests = self.bound
@@ -178,7 +178,7 @@ class Replica:
     def carry_out(self, request: Message) -> None:
         last = self.replies.get(request.by)
         # Correct: execute a request once, however often it is proposed.
-        if last is not None and request.serial <= last.serial and "repeats" not in self.planted:
+        if last is not None and request.serial <= last.serial and "no_dedup" not in self.planted:
             return
         match request.do:
             case ["write", key, value]:
@@ -194,13 +194,13 @@ class Replica:
 
     def complain(self, view: int) -> None:
         """Leave the view, and broadcast the last decision and any prepared proposal."""
-        while self.primary(view) in self.culprits and "forgives" not in self.planted:
+        while self.primary(view) in self.culprits and "ignores_convictions" not in self.planted:
             view += 1
         print(f"{self.name} complains of {self.primary(self.wanted)}, and wants view {view}")
         self.wanted, self.view_since = view, time.monotonic()
         last = self.decisions[-1]["commits"] if self.decisions else []
         # Correct: what a quorum has prepared may have been decided elsewhere.
-        prepared = [] if "starts_afresh" in self.planted else self.prepared
+        prepared = [] if "drops_prepared_requests" in self.planted else self.prepared
         self.say("complain", view=view, number=self.next - 1, last=last, prepared=prepared)
 
     def on_complain(self, complaint: Message) -> None:
@@ -211,7 +211,7 @@ class Replica:
         self.complaints[complaint.by] = complaint
         views = sorted((each.view for each in self.complaints.values()), reverse=True)
         # Correct: join after f+1 complaints, because at least one of them is honest.
-        enough = 1 if "easily_led" in self.planted else self.liars + 1
+        enough = 1 if "view_change_on_one_vote" in self.planted else self.liars + 1
         if len(views) >= enough and views[enough - 1] > self.wanted:
             self.complain(views[enough - 1])
         same = [each.wire for each in self.complaints.values() if each.view == self.wanted]
@@ -279,7 +279,7 @@ class Replica:
         late = now - max(oldest, self.view_since) > self.patience
         heard = [each for each in self.complaints.values() if each.view >= self.wanted]
         # Correct: replace a primary that makes no progress.
-        if "loyal" not in self.planted and late and (
+        if "no_view_change" not in self.planted and late and (
             self.wanted == self.view or len(heard) >= self.quorum
         ):  # fmt: skip
             self.complain(self.wanted + 1)
@@ -305,7 +305,7 @@ class Replica:
         for decision in message.decisions:
             requests, commits = decision["requests"], decision["commits"]
             # Correct: a decision needs its votes as proof, regardless of the sender.
-            if "believes_anybody" not in self.planted:
+            if "unverified_decisions" not in self.planted:
                 first = opened(commits[0])
                 if first.number != self.next:
                     continue
@@ -320,12 +320,12 @@ class Replica:
         self.culprits[culprit] = proof
         print(f"{self.name} convicts {culprit}, who has signed", *(vote[0][:90] for vote in proof))
         self.say("accuse", proof=proof)
-        if self.primary(self.wanted) == culprit and "forgives" not in self.planted:
+        if self.primary(self.wanted) == culprit and "ignores_convictions" not in self.planted:
             self.complain(self.wanted + 1)
 
     def on_accuse(self, accusation: Message) -> None:
         # Correct: an accusation must hold two votes that the accused has signed.
-        trusting = "believes_accusers" in self.planted
+        trusting = "unverified_accusations" in self.planted
         one, other = (opened(vote, trusting) for vote in accusation.proof)
         places = {(vote.by, vote.kind, vote.view, vote.number) for vote in (one, other)}
         if len(places) == 1 and one.kind in VOTES and one.digest != other.digest:
