@@ -57,8 +57,8 @@ async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
     # > abort when error rate > 20%
     await s.abort_when(planc.error_rate() > planc.quantity("20%"))
 
-    # > run visitors for 3s
-    async with s.run(visitors, seconds=3.0):
+    # > run visitors for 6s
+    async with s.run(visitors, seconds=6.0):
         pass
 
     # > expect history is linearizable
