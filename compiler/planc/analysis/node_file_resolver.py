@@ -17,6 +17,10 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 
 _MODE = re.compile(r"[0-7]{3,4}")
+_NO_DIRECTORY = (
+    'name a file in it. To run code where it is, write `needs binary app from path "bin/app"` '
+    'for a program or a start script, or `python "app.main:main"`'
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,16 +72,14 @@ def find_source(resolver: ExpressionResolver, text: str, span: Span) -> str | No
         return None  # The span is in an editor buffer that has no file.
     found = resolve(resolver.modules.project.root, span.path, text)
     resolver.modules.project.files[span.path].tried.update(found.tried)
-    if isinstance(found, PathError):
-        resolver.problems.report(
-            "missing-file",
-            span,
-            f"`{text}` is not a file in this project",
-            help="a path is relative to this file or to the project root, and must stay "
-            "inside the project",
-        )
-        return None
-    return found.path
+    if not isinstance(found, PathError):
+        return found.path
+    message = f"`{text}` is not a file in this project"
+    help = "a path is relative to this file or to the project root, and must stay inside it"
+    if any(os.path.isdir(resolver.modules.project.root / each) for each in found.tried):
+        message, help = f"`{text}` is a directory, but this setting takes one file", _NO_DIRECTORY
+    resolver.problems.report("missing-file", span, message, help=help)
+    return None
 
 
 def directory(resolver: ExpressionResolver, node: n.Expr, dockerfile: str = "Dockerfile") -> str:
