@@ -10,6 +10,7 @@ pytestmark = pytest.mark.process
 CLIENT = """read(k) GET "/read/{k}" returns json.value
   cached(k) GET "/cached/{k}" returns json.value
   write(k, v) PUT "/write/{k}" json { value: v }
+  increment(k) POST "/increment/{k}"
   delete(k) DELETE "/delete/{k}"
   acquire(k, owner) POST "/acquire/{k}" json { owner: owner }
   release(k, owner) POST "/release/{k}" json { owner: owner }"""
@@ -21,6 +22,7 @@ CASES = {
     "revives": (1, "write 85%, read 5%, delete 10%", f"{RESTART} linearizable"),
     "frees_locks": (1, "acquire 50%, release 50%", f"{RESTART} mutually-exclusive"),
     "misses_updates": (4, "write 50%, read 50%", AGREES),
+    "replays_twice": (3, "increment 70%, read 30%", f"{RESTART} counter-total"),
     "repeats": (8, "write 60%, read 40%", f"{RESTART} linearizable"),
 }
 

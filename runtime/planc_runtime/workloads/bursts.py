@@ -117,9 +117,10 @@ class Bursts:
         """Whether the next operation would join a burst if it were sent now."""
         return 0 < len(self._open) < self._size and self._leader.in_flight
 
-    def volley_duration(self) -> float:
-        """Return the usual seconds of the slowest kind of operation that a volley sends."""
-        return max((self._duration(kind.name) for kind in self._generator.interruptible), default=0)
+    def volley_duration(self, part: float = 1.0) -> float:
+        """Return a part of the usual seconds of the slowest kind that a volley sends."""
+        kinds = self._generator.interruptible
+        return part * max((self._duration(kind.name) for kind in kinds), default=0)
 
     def _duration(self, kind: str) -> float:
         return median(self._durations[kind] or [0.0])

@@ -30,13 +30,15 @@ from planc_runtime.workloads.fault_rules import FaultReader
 from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.precise_timer import PreciseTimer
-from planc_runtime.workloads.spec import LoadSpec, Ramp
+from planc_runtime.workloads.spec import FaultRule, LoadSpec, Ramp
 from planc_runtime.workloads.volleys import Volleys, VolleySource
 
 BACK_OFF = 0.01
 """Seconds that a closed-loop client waits after a failure. A dead cluster refuses immediately,
 which would otherwise flood the history.
 """
+_UNFINISHED = 0.7
+"""The part of an operation's usual duration in which it seldom ends."""
 
 
 async def drive(
@@ -281,7 +283,9 @@ class OpenLoop:
         if volleys is None or bursts is None or self._run.spec.limit is not None:
             return nullcontext()
         send_one = partial(self._add_one, bursts)
-        return volleys.sent_by(VolleySource(self._clients, bursts.volley_duration, send_one))
+        spares = FaultRule.SPARED_COUNTERS in self._run.spec.fault_rules
+        duration = partial(bursts.volley_duration, _UNFINISHED if spares else 1.0)
+        return volleys.sent_by(VolleySource(self._clients, duration, send_one))
 
     def _add_one(self, bursts: Bursts) -> None:
         if self._idle and not self._due and not self._stopped:

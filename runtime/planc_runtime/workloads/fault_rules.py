@@ -8,6 +8,7 @@ from math import inf
 from statistics import median
 from typing import NamedTuple
 
+from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SERVED
@@ -91,6 +92,24 @@ class HeldLock(Rule):
         is_challenge = op[0].meaning.verb == "acquire" and key_of(op) in self._locks
         if self._challenges and is_challenge and reply.reply_class in SERVED:
             self._challenges -= 1
+
+
+class SparedCounters(Rule):
+    """Leaves the first counter to the volley before a fault, and the others to the rest.
+
+    An unknown outcome would excuse a restart that applies the last acknowledged change twice.
+    """
+
+    def __init__(self, spec: LoadSpec, faults: FaultReader) -> None:
+        self._faults = faults
+        self._first, self._second = (f"{spec.keys.name or spec.name}-{n}" for n in (0, 1))
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        is_spared = op[0].meaning.verb in COUNTS and key_of(op) == self._first
+        return with_key(op, self._second) if is_spared and self._faults().is_imminent else op
+
+    def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        return with_key(op, self._first) if op[0].meaning.verb in COUNTS else op
 
 
 class LateWrites(Rule):

@@ -19,7 +19,13 @@ from planc_runtime.history.operation_kinds import FLOW, KIND
 from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.fault_rules import FaultReader, FrozenKeys, HeldLock, LateWrites
+from planc_runtime.workloads.fault_rules import (
+    FaultReader,
+    FrozenKeys,
+    HeldLock,
+    LateWrites,
+    SparedCounters,
+)
 from planc_runtime.workloads.fencing_token_rule import FencingTokens
 from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
 from planc_runtime.workloads.nonempty_queue_rule import Backlog
@@ -129,7 +135,10 @@ class OperationGenerator:
     def to_interrupt(self, process: int) -> GeneratedOperation:
         """Return an operation of an `interruptible` kind."""
         kind = self._rng.choice(self.interruptible)
-        return self._adjusted((kind, kind.arguments(process)), process)
+        op = kind, kind.arguments(process)
+        for rule in self._rules:
+            op = rule.adjust_volley(op, process)
+        return op
 
     def rival(
         self, leader: GeneratedOperation, process: int, *, twin: bool, opposite: bool = False
@@ -200,6 +209,8 @@ class OperationGenerator:
             yield LateWrites(clock)
         if FaultRule.FROZEN_KEYS in spec.fault_rules:
             yield FrozenKeys(spec, faults)
+        if FaultRule.SPARED_COUNTERS in spec.fault_rules and spec.keys.count > 1:
+            yield SparedCounters(spec, faults)
         if FaultRule.HELD_LOCK in spec.fault_rules and {"acquire", "release"} <= verbs:
             yield HeldLock(spec, faults, self._substitute)
 

@@ -41,6 +41,10 @@ class Rule:
         """Like `adjust`, for an operation that should keep the key of its burst."""
         return self.adjust(op, process)
 
+    def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        """Like `adjust`, for an operation that a fault is about to interrupt."""
+        return self.adjust(op, process)
+
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to an operation that `adjust` returned."""
 

@@ -144,6 +144,7 @@ class FaultRule(Enum):
     FROZEN_KEYS = auto()
     HELD_LOCK = auto()
     LATE_WRITES = auto()
+    SPARED_COUNTERS = auto()
 
 
 Grants = dict[Hashable, deque[Any]]

@@ -9,8 +9,11 @@ class Forgetful(Service):
     def __init__(self, node):
         super().__init__(node)
         self.values, self.cache = {}, {}
-        for verb, key, value in self.recorded():
-            if verb == "put" or (verb == "lock" and not self.has("frees_locks")):
+        entries = self.recorded()
+        for verb, key, value in entries + entries[-1:] * self.has("replays_twice"):
+            if verb == "count":
+                self.values[key] = self.values.get(key, 0) + 1
+            elif verb == "put" or (verb == "lock" and not self.has("frees_locks")):
                 self.values[key] = value
             elif not self.has("revives"):
                 self.values.pop(key, None)
@@ -28,6 +31,11 @@ class Forgetful(Service):
             await asyncio.sleep(0.3)
             self.record("put", key, value)
             self.values[key] = value
+
+    async def on_increment(self, key):
+        await asyncio.sleep(0.004)
+        self.record("count", key, None)
+        self.values[key] = self.values.get(key, 0) + 1
 
     async def on_cached(self, key):
         return self.cache.get(key)

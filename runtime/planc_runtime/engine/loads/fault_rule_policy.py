@@ -25,6 +25,7 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
         FaultRule.FROZEN_KEYS: may_move and "agrees" in names_in(body),
         FaultRule.HELD_LOCK: not expected.isdisjoint({"mutually-exclusive", "linearizable"}),
         FaultRule.LATE_WRITES: may_move and "linearizable" in expected,
+        FaultRule.SPARED_COUNTERS: may_move and "counter-total" in expected,
     }
     return frozenset(rule for rule, is_needed in needed.items() if is_needed)
 
