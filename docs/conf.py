@@ -3,8 +3,9 @@
     make docs                                            builds build/docs/; warnings are errors
     PYTHONPATH=tests python -m support.documents.pictures    regenerates the screenshots
 
-The pages stay plain Markdown, so that GitHub and GitLab display them too. Everything specific to
-the site is in this file. The site is self-contained: it loads no external font, script or image.
+The pages stay plain Markdown, so that GitHub and GitLab display them too. The lists of
+index.md are the only table of contents, and this file turns them into the sidebar. The site is
+self-contained: it loads no external font, script or image.
 """
 
 import re
@@ -50,25 +51,14 @@ highlight_language = "text"
 copybutton_prompt_text = "$ "
 copybutton_only_copy_prompt_lines = True
 
+CONTRIBUTORS = ("internals/README", "decisions/README")
+"""Overview pages that stand for their whole folder, which has no reading order."""
+
 _FOLDER = Path(__file__).parent
 _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 # Links to files of the repository that are not pages. They have no target on the site.
 _OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
-_PARTS = {
-    "Start": ["tutorial", "language", "concepts", "install", "troubleshooting"],
-    "How to": ["how-to/*", "hunt", "mutation", "controls", "ci/*"],
-    "Look up": ["reference/README", "reference/properties", "reference/measures",
-                "reference/cross-service", "reference/lifecycle",
-                "reference/evidence", "reference/http", "reference/grpc",
-                "reference/functions", "reference/python", "reference/python-api",
-                "command-line", "gates",
-                "reference/run-files", "reference/coverage",
-                "reference/backends", "reference/lint", "reference/limits",
-                "reference/changes", "reference/diagnostics"],
-    "More": ["accuracy", "catalogue", "track-record", "performance", "*"],
-    "Internals": ["internals/README", "decisions/README"],
-}  # fmt: skip
-"""The table of contents: pages under their captions; a page is shown where it is named first."""
+_PAGE = re.compile(r"\]\(([\w/-]+)\.md\)")
 
 
 def _as_site(app: Sphinx, name: str, source: list[str]) -> None:
@@ -76,34 +66,23 @@ def _as_site(app: Sphinx, name: str, source: list[str]) -> None:
     text = _TITLED.sub(r"```{code-block} \1\n:caption: \2\n", source[0])
     text = _OUTSIDE.sub(r"\1", text)
     if name == "index":
-        text += "".join(_tree(caption, pages) for caption, pages in _parts().items() if pages)
-    elif name.endswith("/README"):
-        own = f"{name.removesuffix('/README')}/*"
-        text += _tree("", [page for page in _matching(own) if page not in _placed()])
+        text += "".join(_tree(caption, pages) for caption, pages in contents(text).items())
+    elif name in CONTRIBUTORS:
+        text += _tree("", pages_below(name))
     source[0] = text
 
 
-def _parts() -> dict[str, list[str]]:
-    named = {page for patterns in _PARTS.values() for page in patterns if "*" not in page}
-    named |= {"index"}
-    return {
-        caption: [
-            page
-            for pattern in patterns
-            for page in _matching(pattern)
-            if "*" not in pattern or page not in named
-        ]
-        for caption, patterns in _PARTS.items()
-    }
+def contents(index: str) -> dict[str, list[str]]:
+    """Return the pages that the front page links under each of its headings, in their order."""
+    parts = (part.partition("\n") for part in index.split("\n## ")[1:])
+    return {caption: _PAGE.findall(links) for caption, _, links in parts}
 
 
-def _placed() -> set[str]:
-    return {page for pages in _parts().values() for page in pages}
-
-
-def _matching(pattern: str) -> list[str]:
-    found = _FOLDER.glob(f"{pattern}.md")
-    return sorted(str(file.relative_to(_FOLDER).with_suffix("")) for file in found)
+def pages_below(overview: str) -> list[str]:
+    """Return the other pages in the folder of an overview page."""
+    folder = overview.partition("/")[0]
+    pages = (f"{folder}/{file.stem}" for file in (_FOLDER / folder).glob("*.md"))
+    return sorted(page for page in pages if page != overview)
 
 
 def _tree(caption: str, pages: list[str]) -> str:

@@ -7,7 +7,7 @@ from pathlib import Path
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import ROLES
 
-PAGE = Path(__file__).parents[2] / "docs/how-to/name-operations.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/operations.md"
 
 
 def rows() -> dict[str, list[str]]:
