@@ -11,6 +11,7 @@ self-contained: it loads no external font, script or image.
 import re
 from pathlib import Path
 
+from docutils import nodes
 from sphinx.application import Sphinx
 
 from planc.highlight import PlanLexer
@@ -91,6 +92,18 @@ def _tree(caption: str, pages: list[str]) -> str:
     return f"\n\n```{{toctree}}\n:hidden:\n{titled}\n{lines}\n```\n"
 
 
+def _label_cells(app: Sphinx, tree: nodes.document, name: str) -> None:
+    """Start each cell with the name of its column, which planc.css shows on narrow screens."""
+    for table in tree.findall(nodes.table):
+        header, *rows = table.findall(nodes.row)
+        for row in rows:
+            for column, cell in zip(header.children, row.children, strict=True):
+                if column.astext() and cell.astext():
+                    label = nodes.inline(text=f"{column.astext()}: ", classes=["column-name"])
+                    next(cell.findall(nodes.paragraph)).insert(0, label)
+
+
 def setup(app: Sphinx) -> None:
     app.add_lexer("plan", PlanLexer)
     app.connect("source-read", _as_site)
+    app.connect("doctree-resolved", _label_cells)

@@ -26,7 +26,6 @@ STORIES = {
     if any(block.language == "console" and block.is_run for block in blocks)
 }
 SLOW = {
-    "docs/index.md",
     "docs/tutorial.md",
     "docs/how-to/come-from-another-tool.md",
     "docs/how-to/test-a-compose-stack.md",

@@ -33,7 +33,7 @@ class Picture:
 
 PICTURES = (
     Picture("found-bug", "docs/tutorial.md", "$ grep -n", "reports/power/index.html", (1100, 1180)),
-    Picture("lost-write", "docs/index.md", "", "reports/store/index.html", (1000, 1265)),
+    Picture("lost-write", "docs/how-to/read-a-report.md", "", "reports/first/index.html", (1100, 1180)),
 )
 
 
