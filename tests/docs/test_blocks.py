@@ -31,7 +31,6 @@ SLOW = {
     "docs/how-to/test-a-compose-stack.md",
     "docs/how-to/test-a-go-server.md",
     "docs/how-to/test-a-running-system.md",
-    "docs/how-to/write-a-fault.md",
 }
 ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}
 """Pages that tests/kubernetes runs, because they must reach no cluster other than its own."""
