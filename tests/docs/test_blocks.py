@@ -26,6 +26,7 @@ STORIES = {
     if any(block.language == "console" and block.is_run for block in blocks)
 }
 SLOW = {
+    "docs/mutation.md",
     "docs/tutorial.md",
     "docs/how-to/come-from-another-tool.md",
     "docs/how-to/test-a-compose-stack.md",

@@ -41,7 +41,9 @@ def test_pages_that_the_source_names_exist() -> None:
     named = {
         address
         for file in files
-        for address in re.findall(r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?", file.read_text("utf-8"))
+        for address in re.findall(
+            r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?", file.read_text("utf-8")
+        )
     }
 
     assert named

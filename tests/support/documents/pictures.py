@@ -33,7 +33,9 @@ class Picture:
 
 PICTURES = (
     Picture("found-bug", "docs/tutorial.md", "$ grep -n", "reports/power/index.html", (1100, 1180)),
-    Picture("lost-write", "docs/how-to/read-a-report.md", "", "reports/first/index.html", (1100, 1180)),
+    Picture(
+        "lost-write", "docs/how-to/read-a-report.md", "", "reports/first/index.html", (1100, 1180)
+    ),
 )
 
 
@@ -57,6 +59,7 @@ def shoot(browser: str, page: Path, picture: Path, size: tuple[int, int]) -> Non
     """Open a page in a headless browser and save a screenshot."""
     width, height = size
     words = ["--headless", "--no-sandbox", "--hide-scrollbars", f"--window-size={width},{height}"]
+    words += ["--disable-background-networking", "--disable-component-update", "--no-first-run"]
     subprocess.run(
         [browser, *words, f"--screenshot={picture}", page.as_uri()],
         check=True,
