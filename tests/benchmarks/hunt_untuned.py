@@ -1,6 +1,6 @@
 """Benchmark of `planc hunt` on planted bugs that its strategies were not tuned on.
 
-    python tests/benchmarks/hunt_untuned.py [--write] [--plan NAME ...]
+    python tests/benchmarks/hunt_untuned.py [--plan NAME ...]
 
 Each bug gets five hunts with the strategies and five with plain random schedules, without any
 settings. The budget counts schedules, so the result does not depend on the host's speed. A failure
@@ -21,8 +21,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from tables import put
-
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
@@ -38,9 +36,9 @@ BUGS = {
     f"{NEW}/tickets.plan": "stores_block_start no_sync clock_numbers",
     f"{NEW}/meter.plan": "new_key_per_retry keys_in_memory gives_up_quietly",
     f"{NEW}/rumors.plan": "skips_failed_batch starts_at_end drops_slow_peer",
-    "plans/guarantees/fencing.plan": "resets_tokens takes_old_tokens",
-    "plans/guarantees/gossip.plan": "last_one_is_right adds_what_it_hears gives_up",
-    "plans/storage/volumes.plan": "asks_one two_will_do never_repairs",
+    "plans/guarantees/fencing.plan": "resets_tokens accepts_old_tokens",
+    "plans/guarantees/gossip.plan": "overwrites_on_gossip counts_duplicates no_retry",
+    "plans/storage/volumes.plan": "trusts_first_version only_two_copies never_repairs",
 }
 """From the suites, these are the bugs that a scenario with faults and a history check claims."""
 SEEDS = range(1, 6)
@@ -54,7 +52,6 @@ def main() -> None:
     parser.add_argument("--plan", nargs="*", help="hunt only the plans with these names")
     parser.add_argument("--into", type=Path, default=Path("build/untuned-hunts"))
     parser.add_argument("--processes", type=int, default=2)
-    parser.add_argument("--write", action="store_true", help="update docs/performance.md")
     options = parser.parse_args()
     options.into.mkdir(parents=True, exist_ok=True)
     jobs = [
@@ -66,8 +63,6 @@ def main() -> None:
     with ProcessPoolExecutor(options.processes) as pool:
         table = list(rows(list(pool.map(measure, *zip(*jobs, strict=True)))))
     print("\n".join(table))
-    if options.write:
-        put("tests/benchmarks/hunt_untuned.py", table)
 
 
 def measure(plan: str, bug: str, stored: Path) -> dict[str, Any]:
