@@ -39,6 +39,8 @@ traffic = planc.workload(
     PLAN,
     "a new leader serves a stale value",
     clusters=[store],
+    seed=5,
+    simulator=5,
     only_on=["sim"],
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
