@@ -28,6 +28,8 @@ from planc_runtime.interfaces.unit_formatting import show
 
 _NO_OPERATIONS = "no operation was attempted"
 _EXAMPLES = 5
+_SLOW_WINDOW = 4
+"""The responses after a window for each one inside it, if a response takes most of the window."""
 
 
 def _as_seen_inside(
@@ -119,7 +121,13 @@ def _answered_in(intervals: Intervals, successful: Sequence[Operation]) -> list[
     seen = [done - o.intended for done, o in answered if intervals.contains(done)]
     typical = median(seen) if seen else 0.0
     # Rounding keeps floating-point error from excluding an operation on the edge.
-    return [o for done, o in answered if intervals.contains(round(done - typical, 6))]
+    shifted = [(done, o) for done, o in answered if intervals.contains(round(done - typical, 6))]
+    later = [o for done, o in shifted if not intervals.contains(done)]
+    # A few slow responses must not draw in the backlog that was served when an outage ended.
+    most = len(seen) * (
+        _SLOW_WINDOW if intervals.duration / 2 < typical < intervals.duration else 1
+    )
+    return [o for done, o in shifted if intervals.contains(done)] + later[:most]
 
 
 @per_window("share of requests")

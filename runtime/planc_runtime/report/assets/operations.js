@@ -27,6 +27,8 @@ class Operations {
     this.low = Math.floor(low * 4) / 4 - 0.1;
     this.high = Math.max(Math.ceil(high * 4) / 4, this.low + 1) + 0.15;
     this.canvas = html("canvas", { class: "operations", "aria-hidden": "true" });
+    // A canvas that is never drawn would keep its default shape, half as high as it is wide.
+    if (!this.height) this.canvas.style.display = "none";
     this.signs = new Map();
     this.silent = this.all.took.some((took) => took < 0);
   }

@@ -160,6 +160,13 @@ def test_requests_delayed_by_an_outage_are_not_served_during_it() -> None:
         assert measured(name, waiting, timeline, window=cut).value == 0
 
 
+def test_one_response_at_the_end_of_an_outage_does_not_draw_in_the_backlog() -> None:
+    waiting = [op(0, "write", "x", at=(7.6 + n / 50, 9 + n / 1000 - 1e-4)) for n in range(70)]
+    timeline = Timeline(0, 15, marks={"cut": 6.0, "healed": 9.0})
+    cut = Window(WindowKind.BETWEEN, "cut", "healed")
+    assert measured("goodput", waiting, timeline, window=cut).value < 1
+
+
 def test_a_system_that_falls_behind_does_not_serve_what_was_offered() -> None:
     """100 a second are due for 10 s, 50 a second are answered."""
     operations = [op(0, "read", "x", at=(n / 100, (n + 1) / 50)) for n in range(1000)]
