@@ -22,6 +22,11 @@ _RUNNING = (700, 10, 100)
 _OWN_PACKAGES = ("planc.", "planc_runtime.", "planc_vocabulary.", "planc_grammar.")
 
 
+def session_variables(hash_seed: int = 0) -> dict[str, str]:
+    """Return the environment variables with which the interpreter of a session starts."""
+    return {"PYTHONHASHSEED": str(hash_seed), "PYTHONUNBUFFERED": "1"}
+
+
 def postpone_collections() -> None:
     """Collect garbage rarely until `resume_collections`, and skip the collections at exit."""
     gc.set_threshold(*_LOADING)

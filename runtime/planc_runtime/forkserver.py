@@ -5,11 +5,14 @@ repeated startup cost.
 engine and the simulator takes longer than a small plan runs. The server imports nothing from the
 project.
 
-    python -m planc_runtime.forkserver FD
+    python -m planc_runtime.forkserver FD [--once]
 
 FD is a Unix socket that receives `ForkRequest` messages with descriptors attached. The first
 descriptor receives the session's output. The second receives two lines: the process id, and later
 the exit status. The others are renumbered as the request specifies.
+
+With `--once`, the process itself becomes the only session, and writes no status. `planc run` starts
+it first of all, so that the imports of the command and of the session run on two CPUs.
 """
 
 from __future__ import annotations
@@ -19,6 +22,7 @@ import fcntl
 import gc
 import importlib
 import os
+import select
 import selectors
 import signal
 import socket
@@ -26,12 +30,8 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 
-from planc_runtime.backends.sim.code_cache import CODE_CACHE
-from planc_runtime.backends.sim.stdlib_patching import install
-from planc_runtime.report.html import compile_templates
-from planc_runtime.results.json_record import build_validators
-from planc_runtime.session_request import REQUEST_OPTION, ForkRequest, SessionRequest
-from planc_runtime.single_scenario_runner import run_direct
+from planc_runtime.session_request import ONCE_OPTION, REQUEST_OPTION, ForkRequest, SessionRequest
+from planc_vocabulary.startup_tuning import defer_dataclass_methods, postpone_collections
 from planc_vocabulary.system_calls.messages import receive_with_descriptors
 
 PRELOADED = (
@@ -49,8 +49,19 @@ PRELOADED = (
     "planc_runtime.pytest_plugin",
     "planc_runtime.report",
     "planc_runtime.results.merge",
+    "planc_runtime.single_scenario_runner",
 )
-_DEPENDENCY_PLUGINS = ("xdist.plugin", "xdist.looponfail", "xdist.newhooks")
+_IN_EVERY_SESSION = (
+    "pytest",
+    "planc_runtime.pytest_plugin",
+    "planc_runtime.api",
+    "planc_runtime.results.manifest",
+    "planc_runtime.engine.run",
+)
+_OTHER_PLUGINS = (
+    "anyio.pytest_plugin", "planc.pytest_collector", "xdist.looponfail", "xdist.newhooks",
+    "xdist.plugin",
+)  # fmt: skip
 _FIRST_SPARE = 64
 """The first number for temporary copies of descriptors while they are renumbered."""
 
@@ -76,6 +87,7 @@ class ForkServer:
             return None
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        sys.dont_write_bytecode = True
         return _enter_session(*forked)
 
     def _fork(
@@ -128,6 +140,18 @@ class ForkServer:
             os.close(status_pipe)
 
 
+def _await_only_request(requests: socket.socket) -> list[str] | None:
+    """Import until the request arrives. Return pytest's arguments, or None on shutdown."""
+    postpone_collections()
+    defer_dataclass_methods()
+    with requests:
+        for name in _IN_EVERY_SESSION:
+            if not select.select([requests], [], [], 0)[0]:
+                importlib.import_module(name)
+        data, descriptors = receive_with_descriptors(requests)
+    return _enter_session(ForkRequest.decode(data), descriptors) if data else None
+
+
 def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
     """Set up the descriptors and environment of a session, and return pytest's arguments."""
     output, _, *others = descriptors
@@ -135,7 +159,6 @@ def _enter_session(request: ForkRequest, descriptors: list[int]) -> list[str]:
              [0, 1, 2, *request.descriptors])  # fmt: skip
     os.environ.clear()
     os.environ.update(request.environment)
-    sys.dont_write_bytecode = True
     return list(request.arguments)
 
 
@@ -151,6 +174,11 @@ def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:
 
 def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
+    from planc_runtime.backends.sim.code_cache import CODE_CACHE
+    from planc_runtime.backends.sim.stdlib_patching import install
+    from planc_runtime.report.html import compile_templates
+    from planc_runtime.results.json_record import build_validators
+
     for name in PRELOADED:
         importlib.import_module(name)
     _preload_pytest_plugins()
@@ -162,9 +190,9 @@ def prepare() -> None:
 
 
 def _preload_pytest_plugins() -> None:
-    """Import the plug-ins of pytest and of planc's dependencies, which every session loads."""
+    """Import the plug-ins of pytest, planc and its dependencies, which every session loads."""
     built_in = getattr(sys.modules["_pytest.config"], "default_plugins", ())
-    for name in (*(f"_pytest.{each}" for each in built_in), *_DEPENDENCY_PLUGINS):
+    for name in (*(f"_pytest.{each}" for each in built_in), *_OTHER_PLUGINS):
         with contextlib.suppress(ImportError):
             importlib.import_module(name)
 
@@ -179,6 +207,8 @@ def preload_node_packages() -> None:
 
     These packages hold no observable state, so a session finds them as a second scenario would.
     """
+    from planc_runtime.backends.sim.code_cache import CODE_CACHE
+
     for name in CODE_CACHE.wanted():
         if name not in sys.modules:
             with contextlib.suppress(Exception):
@@ -198,16 +228,21 @@ def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
     # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
-    gc.disable()  # Imports create many objects and little garbage.
-    prepare()
-    gc.freeze()
-    gc.enable()
-    arguments = ForkServer(requests).serve()
+    if ONCE_OPTION in sys.argv:
+        arguments = _await_only_request(requests)
+    else:
+        gc.disable()  # Imports create many objects and little garbage.
+        prepare()
+        gc.freeze()
+        gc.enable()
+        arguments = ForkServer(requests).serve()
     if arguments is not None:
         import pytest
 
         request = _session_request(arguments)
         if request.direct:
+            from planc_runtime.single_scenario_runner import run_direct
+
             run_direct(request, Path(arguments[-1]))
         sys.argv[:] = ["pytest", *arguments]
         pytest.hookimpl(tryfirst=True)(pytest_unconfigure)

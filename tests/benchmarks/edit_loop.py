@@ -1,6 +1,6 @@
 """The edit loop on the demo, beside pytest on one empty test without planc's plug-ins.
 
-    python tests/benchmarks/edit_loop.py [--python CLEAN/bin/python] [--rounds 5]
+    python tests/benchmarks/edit_loop.py [--python CLEAN/bin/python] [--rounds 5] [--without mutate]
 
 Use an installation without the extra `test`, whose plug-ins would slow down the reference. Each
 round runs every command once, and the table has the medians.
@@ -65,6 +65,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--python", default=sys.executable, type=os.path.abspath)
     parser.add_argument("--rounds", default=5, type=int)
+    parser.add_argument("--without", nargs="+", default=(), choices=("run", "mutate", "watch"))
     options = parser.parse_args()
     planc = (options.python, "-m", "planc")
     pytest = (options.python, "-m", "pytest", "-q", "-p", "no:planc", "-p", "no:planc_files")
@@ -79,19 +80,21 @@ def main() -> None:
         times = defaultdict(list)
         for number in range(options.rounds):
             times[REFERENCE].append(timed(empty, *pytest))
-            times["run"].append(timed(demo, *planc, "run"))
-            times["mutate --controls"].append(timed(demo, *planc, "mutate", "--controls"))
+            for command in (["run"], ["mutate", "--controls"]):
+                if command[0] not in options.without:
+                    times[" ".join(command)].append(timed(demo, *planc, *command))
             with (demo / "plans/first.plan").open("a") as plan:
                 plan.write(f"# edit {number}\n")
             times["check, changed plan"].append(timed(demo, *planc, "check"))
             timed(demo, *planc, "compile")
-        delays = watched(demo, options.python, options.rounds)
+        delays = [] if "watch" in options.without else watched(demo, options.python, options.rounds)
     medians = {name: [*map(median, zip(*each, strict=True))] for name, each in times.items()}
     print(f"{'':24}  wall s   ratio   CPU s   ratio   (load {os.getloadavg()[0]:.1f})")
     for name, values in medians.items():
         pairs = zip(values, medians[REFERENCE], strict=True)
         print(f"{name:24}" + "".join(f"{own:8.2f}{own / base:8.1f}" for own, base in pairs))
-    print(f"{'--watch, save to verdict':24}{median(delays):8.2f}")
+    if delays:
+        print(f"{'--watch, save to verdict':24}{median(delays):8.2f}")
 
 
 if __name__ == "__main__":

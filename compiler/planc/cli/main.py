@@ -59,12 +59,15 @@ exit status:
 
 def main(arguments: list[str] | None = None) -> int:
     """Run one command line and return its exit status. This function never raises."""
-    if arguments is None:
+    is_process = arguments is None
+    if is_process:
         _tune_startup(sys.argv[1] if sys.argv[1:] else "")
     arguments = sys.argv[1:] if arguments is None else arguments
     from planc.errors import UsageError
 
     try:
+        if is_process and _starts_one_session(arguments):
+            return _dispatch_with_early_session(arguments)
         return _dispatch(arguments)
     except UsageError as error:
         from planc.cli.console import print_error
@@ -89,6 +92,23 @@ def _tune_startup(verb: str) -> None:
     # Checking an unchanged plan that is named never imports `dataclasses`.
     if verb in VERBS and not (verb == "check" and sys.argv[-1].endswith(".plan")):
         startup_tuning.defer_dataclass_methods()
+
+
+def _starts_one_session(arguments: list[str]) -> bool:
+    """Guess this before the options are parsed. A wrong guess only costs time."""
+    # pytest's own options can change how it imports its plug-ins.
+    others = {"--", "--watch", "--dask", "--dry-run", "--help", "-h"}
+    return arguments[:1] == ["run"] and others.isdisjoint(arguments) and sys.platform != "win32"
+
+
+def _dispatch_with_early_session(arguments: list[str]) -> int:
+    from pathlib import Path
+
+    from planc.config import find_root
+    from planc.runner.forkserver_client import session_started_early
+
+    with session_started_early(Path(find_root())):
+        return _dispatch(arguments)
 
 
 def _dispatch(arguments: list[str]) -> int:

@@ -8,13 +8,18 @@ import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import IO
+from typing import IO, TYPE_CHECKING
 
-from planc_runtime.session_request import ForkRequest
+from planc_runtime.session_request import ONCE_OPTION, ForkRequest
+from planc_vocabulary.startup_tuning import session_variables
 from planc_vocabulary.system_calls.messages import send_with_descriptors
 from planc_vocabulary.system_calls.processes import KILL
+
+if TYPE_CHECKING:
+    from planc.runner.session_launchers import SessionProcess
 
 
 class ForkedProcess:
@@ -56,12 +61,13 @@ class ForkedProcess:
 class ForkServer:
     """A running `planc_runtime.forkserver`. It exits on `close`, or when this process dies."""
 
-    def __init__(self, root: Path, environment: Mapping[str, str]) -> None:
+    def __init__(self, root: Path, environment: Mapping[str, str], *options: str) -> None:
         self._lock = threading.Lock()
         self._requests, server_end = socket.socketpair()
         with server_end:
+            module = ("-m", "planc_runtime.forkserver")
             self._process = subprocess.Popen(
-                [sys.executable, "-m", "planc_runtime.forkserver", str(server_end.fileno())],
+                [sys.executable, *module, str(server_end.fileno()), *options],
                 cwd=root,
                 env=environment,
                 stdin=subprocess.DEVNULL,
@@ -81,7 +87,7 @@ class ForkServer:
         environment: Mapping[str, str],
         output: IO[bytes],
         descriptors: Sequence[int],
-    ) -> ForkedProcess | None:
+    ) -> SessionProcess | None:
         """Start pytest, or return None if the request cannot be sent.
 
         The `descriptors` have the same numbers in the new process.
@@ -100,4 +106,54 @@ class ForkServer:
             return None
         finally:
             os.close(write_fd)
+        return self._session(status_pipe)
+
+    def _session(self, status_pipe: IO[bytes]) -> SessionProcess:
         return ForkedProcess(status_pipe)
+
+
+class EarlySession(ForkServer):
+    """A process that loads pytest while the command still loads, and then becomes one session."""
+
+    def __init__(self, root: Path) -> None:
+        self._root, self._environment = root, os.environ | session_variables()
+        super().__init__(root, self._environment, ONCE_OPTION)
+        self._is_used = False
+
+    def suits(self, root: Path, environment: Mapping[str, str]) -> bool:
+        """Return whether the settings that an interpreter reads at its start are the same."""
+        names = (each for each in {*environment, *self._environment} if each.startswith("PYTHON"))
+        is_same = all(environment.get(each) == self._environment.get(each) for each in names)
+        return is_same and root == self._root
+
+    def close(self) -> None:
+        """End the process, unless it has become a session, which has its own supervisor."""
+        self._requests.close()
+        if not self._is_used:
+            self._process.kill()
+            self._process.wait()
+
+    def _session(self, status_pipe: IO[bytes]) -> SessionProcess:
+        status_pipe.close()
+        self._is_used = True
+        return self._process
+
+
+_early: list[EarlySession] = []
+
+
+@contextmanager
+def session_started_early(root: Path) -> Iterator[None]:
+    """Start the process of the next session now, and end it after the block if none took it."""
+    with suppress(OSError):
+        _early.append(EarlySession(root))
+    try:
+        yield
+    finally:
+        if session := take_early_session():
+            session.close()
+
+
+def take_early_session() -> EarlySession | None:
+    """Return the process that was started early, at most once. The caller must close it."""
+    return _early.pop() if _early else None

@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import IO, Protocol
 
 from planc.runner.debugger_job_control import Terminal
-from planc.runner.forkserver_client import ForkServer
+from planc.runner.forkserver_client import ForkServer, take_early_session
 from planc.runner.report_dir import open_log, request_file
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, RunProgress, RunResult
@@ -115,15 +115,18 @@ class PytestSession:
     def _start(self, stack: contextlib.ExitStack, progress: int, watchdog: int) -> Process:
         request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
         log = stack.enter_context(open_log(request.reports))
+        if early := take_early_session():
+            stack.callback(early.close)
         if (launch := launcher_for(request.backend)) is not None:
             return launch(request, progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))
         environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
         descriptors = [each for each in (progress, watchdog, request.lock_fd) if each is not None]
-        if self._fork_server is not None and (FORKS_ANY_WORK or request.backend == "sim"):
-            forked = self._fork_server.start(arguments, environment, log, descriptors)
-            if forked is not None:
-                return forked
+        server = self._fork_server if FORKS_ANY_WORK or request.backend == "sim" else None
+        if early and early.suits(request.root, environment):
+            server = early
+        if server and (process := server.start(arguments, environment, log, descriptors)):
+            return process
         return subprocess.Popen(
             [*PYTEST, *arguments],
             cwd=request.root,

@@ -18,6 +18,7 @@ from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateResults, write_gates
 from planc_runtime.results.run_summary import RunSummary
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir_lock import ReportDir
 
@@ -33,6 +34,8 @@ def preload() -> None:
     from planc_runtime.report.html import compile_templates
 
     compile_templates()
+    for record in (RunSummary, ScenarioSummary):
+        record.model_rebuild()
 
 
 def _analyze(folder: Path) -> Analysis:

@@ -10,6 +10,7 @@ from pathlib import Path, PurePath
 from planc.config import load_config
 from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary import run_budget
+from planc_vocabulary.startup_tuning import session_variables
 from planc_vocabulary.system_calls.paths import relative_path
 
 
@@ -33,7 +34,7 @@ class RunRequest(SessionRequest):
     """Files that the session changes, which go to a runner and come back."""
 
     def environment(self) -> dict[str, str]:
-        overrides = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
+        overrides = session_variables(self.hash_seed)
         overrides |= {"PLANC_TRACE": "1"} if self.trace else {}
         if self.isolated:
             # Like `addopts`, the variable may name options of the disabled plug-ins.

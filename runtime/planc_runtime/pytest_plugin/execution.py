@@ -109,7 +109,13 @@ def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Replace a failure's traceback with the plan's lines, and attach the scenario's result."""
-    report = yield
+    if _SUMMARY in item.stash and call.excinfo is not None and _is_verdict(call.excinfo.value):
+        # pytest would search every module for the source of a traceback that is not shown.
+        vars(item)["repr_failure"] = lambda *_: _representation(item, item.stash[_SUMMARY][0])
+    try:
+        report = yield
+    finally:
+        vars(item).pop("repr_failure", None)
     if _SUMMARY not in item.stash:
         return report
     summary, folder, reports = item.stash[_SUMMARY]
