@@ -58,6 +58,7 @@ def test_a_guess_gets_the_right_form(guess: str, right: str, tmp_path: Path) -> 
     [
         "kill n1, databse",
         "kill databse",
+        "crash a third of registers",
         "do not crash n1",
         "scale registers to 5",
         "set clock of n1 back by 5s",

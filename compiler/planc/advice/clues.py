@@ -15,7 +15,10 @@ _COUNT = r"\d+|two|three|four|five"
 _NODE = r"(?:node|server|replica|instance|member|pod|container|host|machine)s?"
 _FAULT = r"(?:(?:the|a|any|each|every) )?(?:network )?(?:fault|partition|crash|failure|outage|chaos|restart)(?:e?s)?"  # noqa: E501
 _QUANTITY = r"[-+]?\d[\d_]*(?:\.\d+)?(?:[a-zA-Zµ]+(?:/s)?|/[a-z]+|%)"
-_ROLES = {"primary": "leader", "master": "leader", "secondaries": "followers"}
+_ROLES = {
+    "primary": "leader", "master": "leader", "secondaries": "followers", "most": "majority",
+    "quorum": "majority", "half": "minority",
+}  # fmt: skip
 _STATISTICS = {
     "median": "p50", "mean": "mean", "average": "mean", "avg": "mean", "max": "max",
     "maximum": "max", "worst": "max", "slowest": "max", "med": "p50",
@@ -79,7 +82,7 @@ def _pattern(names: PlanNames, checks: bool) -> re.Pattern[str]:
                 rf"|follower\b{of}?",
         "all": rf"(?:all|every|each)(?: of)?(?: the)?(?: {kind}{of}?| (?:{subset}))"
                + r"|(?:all|everything)(?= for |$)" * (not checks),
-        "role": rf"(?:leaders?|followers|majority|minority|{'|'.join(_ROLES)})\b(?: {_NODE}\b)?{of}?",  # noqa: E501
+        "role": rf"(?<!at )(?:leaders?|followers|majority|minority|{'|'.join(_ROLES)})\b(?: {_NODE}\b)?{of}?",  # noqa: E501
         "numbered": r"(?:(?:node|server|replica)[ #_-]?|[a-z]+-)\d+(?![\w%./])",
         "quantity": rf"{_QUANTITY}(?:(?: ?\+/- ?|\.\.){_QUANTITY})?",
         "number": r"\d[\d_]*(?:\.\d+)?",
@@ -145,6 +148,7 @@ def _selection(kind: str, text: str, names: PlanNames) -> Clue:
     is_guess = not named and len(names.clusters) != 1
     first = words[0].lower()
     if kind == "role":
+        is_guess = is_guess or first == "half"
         return Clue("nodes", f"{_ROLES.get(first, first)}({cluster})", is_guess=is_guess)
     subset = re.search(r"\b(follower|(?:running|leader|spare)(?=s?\())", text)
     among = f"{subset[1]}{'s' * (subset[1] != 'running')}({cluster})" if subset else cluster

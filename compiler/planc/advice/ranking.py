@@ -22,6 +22,10 @@ _PREFIX = re.compile(r"(?:(?:at|weight) (?!least|most)\S+ |invariant )?")
 _JITTER = re.compile(
     r"\b(\d[\d.]*[a-z]+),? (?:(?:with|and) )?(?:jitter(?: of)? (\d[\w.]*)|(\d[\w.]*) jitter)"
 )
+_UNDONE = re.compile(
+    r"(?:restart|start|resume|heal)(?: (?P<target>it|them|\w+))?(?: again)? after (?P<time>\d\S*)"
+)
+_PRONOUN = re.compile(r"\b(?:it|them)\b")
 _MAX_IGNORED = 2
 
 
@@ -52,8 +56,14 @@ class Candidate:
 def rank(line: str, names: PlanNames, inside: str) -> list[Candidate]:
     """Return the candidates for a line, best first. None of them has been compiled."""
     first, *others = normalize(line, inside).split("\n")
+    clues = read_clues(first, names, checks=False)
+    targets = ", ".join(each.text for each in clues if each.kind == "nodes")
+    undone = _UNDONE.fullmatch(others[0]) if others else None
+    if undone and undone["target"] in (None, "it", "them", targets):
+        first, others = f"{first} for {undone['time']}", others[1:]
     found = _rank_statement(first, names, inside)
     for other in others:
+        other = _PRONOUN.sub(targets, other)
         best = next((each for each in _rank_statement(other, names, inside) if each.text), None)
         if best is None:
             return []
@@ -146,8 +156,10 @@ def _fit(
         return None
     slots = Slots(form, values, names)
     text = "" if form.help else slots.fill() or ""
-    if ignored and (slots.invents_target or any(each.kind == "number" for each in values)):
-        text = ""  # The unknown word is probably the target, or what the number counts.
+    is_open = any(each.kind == "number" or (form.is_fault and each.is_whole) for each in values)
+    if ignored and (slots.invents_target or is_open):
+        # The unknown word is probably the target, a part of the cluster, or what the number counts.
+        text = ""
     score = 0.3 * literal + 0.1 * len(form.words) - len(missing) - 0.4 * len(slots.invented)
     score -= 0.2 * len(ignored)
     found = Candidate(form, text, score, tuple(slots.invented), tuple(ignored), bool(missing))

@@ -134,9 +134,12 @@ class Slots:
                 groups.append([clue])
         self.left = [each for each in self.left if each.kind != "nodes"]
         if not groups and required and kind != "sides" and self.names.nodes:
-            self.invented.append(self.names.nodes[0])
+            # A network fault without a target means the whole network.
+            is_whole = kind == "links" and self.names.clusters
+            target = f"all of {self.names.clusters[0]}" if is_whole else self.names.nodes[0]
+            self.invented.append(target)
             self.invents_target = True
-            groups = [[Clue("nodes", self.names.nodes[0])]]
+            groups = [[Clue("nodes", target)]]
         sides = [", ".join(clue.text for clue in group) for group in groups]
         is_directed = len(groups) == 2 and groups[1][0].before in ("->", "to")
         if kind == "sides":
