@@ -19,13 +19,13 @@ def record(moment):
     with open(os.path.join(os.path.dirname(__file__), moment), "w") as file:
         json.dump(list(sys.modules), file)
 
-if "planc.runner.pytest_main" in sys.orig_argv:
+if "planc_runtime.forkserver" in sys.orig_argv:
     atexit.register(record, "session")
 else:
     atexit.register(record, "command")
     sys.addaudithook(lambda event, _: event == "subprocess.Popen" and record("before the session"))
 """
-MOST_OWN_MODULES = {"before the session": 185, "command": 305, "session": 700}
+MOST_OWN_MODULES = {"before the session": 25, "command": 305, "session": 700}
 """Import a new feature where it is used, instead of raising these."""
 UNUSED = {"aiohttp", "coverage", "docker", "httpx", "hypothesis", "lark", "numpy", "yaml"}
 
@@ -46,4 +46,5 @@ def test_the_demo_imports_only_what_it_needs(tmp_path: Path) -> None:
     counts = {each: sum(n.startswith("planc") for n in names) for each, names in modules.items()}
     assert {each: n for each, n in counts.items() if n > MOST_OWN_MODULES[each]} == {}
     assert UNUSED & {*modules["command"], *modules["session"]} == set()
-    assert {"jinja2", "rich", "planc_runtime.report"} & {*modules["before the session"]} == set()
+    assert "pydantic" not in modules["before the session"]
+    assert {"jinja2", "rich"} & {*modules["session"]} == set()

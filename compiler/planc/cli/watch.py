@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Sequence
+from importlib import import_module
 
 from planc.cli.console import print_error
 from planc.cli.output.diagnostics import show_diagnostics
@@ -42,6 +43,7 @@ class Watch:
                 except UsageError as error:
                     print_error(error)
                 if not self._stopped.is_set() and not self._tracker.has_edits():
+                    _load_compiler()
                     files = self._tracker.file_count
                     print(f"\nwatching {files} files for edits; press Ctrl-C to stop", flush=True)
                 while not (self._stopped.wait(POLL_INTERVAL) or self._tracker.has_edits()):
@@ -78,6 +80,12 @@ class Watch:
             self,
         ):
             self._tracker.mark_as_run()
+
+
+def _load_compiler() -> None:
+    """Spare the first edit the imports that a compilation from the cache did not need."""
+    for name in ("pipeline.build", "syntax.parser", "emit.module_renderer"):
+        import_module(f"planc.{name}")
 
 
 class _EditInterrupter:

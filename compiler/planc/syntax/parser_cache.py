@@ -22,7 +22,7 @@ from typing import Any
 
 import lark
 from lark import Lark
-from lark.grammar import Rule
+from lark.grammar import NonTerminal, Rule, RuleOptions, Terminal
 from lark.lexer import TerminalDef
 from lark.parsers.lalr_analysis import Reduce, Shift
 
@@ -33,7 +33,7 @@ from planc_grammar.build import build_parser, parser_inputs
 Row = dict[str, tuple[Any, Any]]
 """One state of Lark's parse table: the action and its argument for each symbol."""
 
-_FORMAT = "planc-parser-2"
+_FORMAT = "planc-parser-3"
 _MAX_FILES = 16
 """Number of saved parsers to keep. Each installed version of planc or Lark needs its own."""
 
@@ -123,8 +123,39 @@ def _serialize(parser: Lark) -> str:
         columns = [symbols.setdefault(symbol, len(symbols)) for symbol in row]
         actions = [target if action is Shift else ~rules[target] for action, target in row.values()]
         rows.append([columns, actions])
-    saved = {"data": data, "memo": memo, "symbols": list(symbols), "rows": rows}
+    saved = {"data": data, "symbols": list(symbols), "rows": rows, **_compact_rules(memo)}
     return json.dumps(saved, separators=(",", ":"))
+
+
+def _compact_rules(memo: dict[int, dict[str, Any]]) -> dict[str, Any]:
+    """Take the rules out of Lark's memo, and store each of their symbols and options only once."""
+    parts: dict[str, int] = {}
+
+    def index(part: object) -> int:
+        return parts.setdefault(json.dumps(part), len(parts))
+
+    rules = {
+        number: [
+            index(each["origin"]), [*map(index, each["expansion"])],
+            each["order"], each["alias"], index(each["options"]),
+        ]
+        for number, each in memo.items()
+        if each["__type__"] == Rule.__name__
+    }  # fmt: skip
+    others = {number: each for number, each in memo.items() if number not in rules}
+    return {"memo": others, "rules": rules, "parts": [*map(json.loads, parts)]}
+
+
+def _memo_of(saved: dict[str, Any]) -> dict[int, Any]:
+    """Undo `_compact_rules`. Lark leaves the entries that are already objects as they are."""
+    kinds: dict[str, Any] = {each.__name__: each for each in (NonTerminal, RuleOptions, Terminal)}
+    parts = [kinds[each["__type__"]].deserialize(each, {}) for each in saved["parts"]]
+    rules = {
+        number: Rule(parts[origin], [parts[each] for each in symbols], order, alias, parts[options])
+        for number, (origin, symbols, order, alias, options) in saved["rules"].items()
+    }
+    # JSON has converted the integer keys to strings.
+    return {int(number): value for number, value in (saved["memo"] | rules).items()}
 
 
 def _deserialize(text: str) -> Lark:
@@ -133,9 +164,7 @@ def _deserialize(text: str) -> Lark:
     gc.disable()
     try:
         saved = json.loads(text)
-        # JSON has converted the integer keys to strings.
-        saved["memo"] = {int(number): value for number, value in saved["memo"].items()}
-        parser = Lark.load(saved)
+        parser = Lark.load({"data": saved["data"], "memo": _memo_of(saved)})
         # A reduction is stored as ~rule number, which indexes this list from its end.
         actions: list[Any] = [(Shift, state) for state in range(len(saved["rows"]))]
         actions += [(Reduce, rule) for rule in reversed(parser.rules)]

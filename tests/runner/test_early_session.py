@@ -1,0 +1,58 @@
+"""The process that `planc run` starts before it has read its options."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from planc.runner import forkserver_client
+from planc.runner.forkserver_client import session_started_early
+from planc.runner.pytest_supervisor import PytestSession
+from planc.runner.request import RunRequest
+
+pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
+RECORDS_ITSELF = """
+import os, pathlib
+
+def test_it():
+    facts = os.getpid(), os.environ["SET_LATER"], os.getcwd()
+    pathlib.Path(__file__).with_name("facts").write_text(" ".join(map(str, facts)))
+    assert False
+"""
+
+
+def early_pid() -> int:
+    return forkserver_client._early[-1]._process.pid
+
+
+@pytest.mark.parametrize(
+    ("folder", "hash_seed", "is_used"), [(".", 0, True), (".", 1, False), ("other", 0, False)]
+)
+def test_it_becomes_the_session_only_if_its_settings_fit(
+    folder: str, hash_seed: int, is_used: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    root = tmp_path / folder
+    root.mkdir(exist_ok=True)
+    (root / "test_it.py").write_text(RECORDS_ITSELF)
+    request = RunRequest(root=root, reports=root / "reports", hash_seed=hash_seed, isolated=True)
+
+    with session_started_early(tmp_path):
+        early = early_pid()
+        monkeypatch.setenv("SET_LATER", "yes")
+        result = PytestSession(request).run()
+
+    pid, *others = (root / "facts").read_text().split()
+    assert (int(pid) == early, others, result.status) == (is_used, ["yes", str(root)], 1)
+    assert "1 failed" in (root / "reports/pytest.log").read_text()
+    with pytest.raises(ProcessLookupError):
+        os.kill(early, 0)
+
+
+def test_it_ends_with_a_command_that_runs_nothing(tmp_path: Path) -> None:
+    with session_started_early(tmp_path):
+        early = early_pid()
+
+    with pytest.raises(ProcessLookupError):
+        os.kill(early, 0)
