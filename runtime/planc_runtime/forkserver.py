@@ -33,6 +33,7 @@ from types import SimpleNamespace
 from planc_runtime.session_request import ONCE_OPTION, REQUEST_OPTION, ForkRequest, SessionRequest
 from planc_vocabulary.startup_tuning import defer_dataclass_methods, postpone_collections
 from planc_vocabulary.system_calls.messages import receive_with_descriptors
+from planc_vocabulary.system_calls.processes import STOP_SIGNALS
 
 PRELOADED = (
     "pytest",
@@ -228,6 +229,10 @@ def main() -> None:
     requests = socket.socket(fileno=int(sys.argv[1]))
     # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
+    # A shell ignores SIGINT in a background job, but the runner stops a session with it.
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_DFL)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     if ONCE_OPTION in sys.argv:
         arguments = _await_only_request(requests)
     else:

@@ -103,6 +103,10 @@ def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPa
         assert re.search(rf"\b{word}\b", example), word
 
 
+def test_a_percentile_is_explained_with_its_measure() -> None:
+    assert explain_word("p99.9").startswith("# latency\n")
+
+
 def test_a_word_of_another_tool_leads_to_the_keyword(
     project: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

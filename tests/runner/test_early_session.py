@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 from pathlib import Path
 
 import pytest
@@ -14,9 +15,10 @@ from planc.runner.request import RunRequest
 
 pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
 RECORDS_ITSELF = """
-import os, pathlib
+import os, pathlib, signal
 
 def test_it():
+    assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
     facts = os.getpid(), os.environ["SET_LATER"], os.getcwd()
     pathlib.Path(__file__).with_name("facts").write_text(" ".join(map(str, facts)))
     assert False
@@ -38,7 +40,10 @@ def test_it_becomes_the_session_only_if_its_settings_fit(
     (root / "test_it.py").write_text(RECORDS_ITSELF)
     request = RunRequest(root=root, reports=root / "reports", hash_seed=hash_seed, isolated=True)
 
+    # A background job of a shell starts like this.
+    handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
     with session_started_early(tmp_path):
+        signal.signal(signal.SIGINT, handler)
         early = early_pid()
         monkeypatch.setenv("SET_LATER", "yes")
         result = PytestSession(request).run()

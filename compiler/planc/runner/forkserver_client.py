@@ -9,7 +9,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import IO, TYPE_CHECKING
 
@@ -150,10 +150,10 @@ def session_started_early(root: Path) -> Iterator[None]:
     try:
         yield
     finally:
-        if session := take_early_session():
-            session.close()
+        while _early:
+            _early.pop().close()
 
 
-def take_early_session() -> EarlySession | None:
-    """Return the process that was started early, at most once. The caller must close it."""
-    return _early.pop() if _early else None
+def take_early_session() -> AbstractContextManager[EarlySession | None]:
+    """Provide the process that was started early, at most once, and close it after the block."""
+    return closing(_early.pop()) if _early else nullcontext()

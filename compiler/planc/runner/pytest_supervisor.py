@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import IO, Protocol
 
 from planc.runner.debugger_job_control import Terminal
-from planc.runner.forkserver_client import ForkServer, take_early_session
+from planc.runner.forkserver_client import EarlySession, ForkServer, take_early_session
 from planc.runner.report_dir import open_log, request_file
 from planc.runner.request import RunRequest
 from planc.runner.result import INTERRUPTED, RunProgress, RunResult
@@ -87,7 +87,9 @@ class PytestSession:
             read_end, write_end = _pipe(stack)
             # The writing end closes when this process exits for any reason. The child watches that.
             watchdog, _ = _pipe(stack)
-            self._process = process = self._start(stack, write_end.fileno(), watchdog.fileno())
+            with take_early_session() as early:
+                process = self._start(stack, write_end.fileno(), watchdog.fileno(), early)
+                self._process = process
             stack.callback(_ensure_exit, process)
             write_end.close()
             if self.stops:
@@ -112,11 +114,11 @@ class PytestSession:
         if process is not None and process.poll() is None:
             process.send_signal(KILL if self.stops >= KILL_AFTER_STOPS else signal.SIGINT)
 
-    def _start(self, stack: contextlib.ExitStack, progress: int, watchdog: int) -> Process:
+    def _start(
+        self, stack: contextlib.ExitStack, progress: int, watchdog: int, early: EarlySession | None
+    ) -> Process:
         request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
         log = stack.enter_context(open_log(request.reports))
-        if early := take_early_session():
-            stack.callback(early.close)
         if (launch := launcher_for(request.backend)) is not None:
             return launch(request, progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))

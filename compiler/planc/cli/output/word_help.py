@@ -24,6 +24,7 @@ PAGE = "language"
 _MAX_ENTRIES = 3
 _MAX_LINES = 4
 _LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
+_PERCENTILE = re.compile(r"p\d+(?:\.\d+)?")
 _STRING = re.compile(r'"[^"{]*"')
 
 
@@ -36,6 +37,8 @@ def explain_word(word: str) -> str:
     """Return Markdown for a keyword or a phrase such as `wait until`, or "" if it is unknown."""
     if word == PAGE:
         return resources.files("planc_grammar").joinpath("language.md").read_text("utf-8")
+    if _PERCENTILE.fullmatch(word):
+        word = "latency"
     if not set(word.split()) <= set(known_words()):
         return ""
     uses = re.compile(rf"(?<![\w.-]){re.escape(word)}(?![\w-])")
