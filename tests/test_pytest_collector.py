@@ -101,7 +101,6 @@ def test_selecting(project: Path, arguments: list[str], expected: list[str]) -> 
     assert collected(project, *where, *arguments) == expected
 
 
-@pytest.mark.nightly
 def test_running_them(project: Path) -> None:
     done = run(project, "plans")
     assert counts(done) == "1 failed, 5 passed"
@@ -117,14 +116,12 @@ def test_stopping_at_the_first_failure(project: Path) -> None:
     assert counts(run(project, "plans", "-x")) == "1 failed"
 
 
-@pytest.mark.nightly
 def test_in_two_processes(project: Path) -> None:
     done = run(project, "plans", "-n", "2")
     assert counts(done) == "1 failed, 5 passed"
     assert (project / "reports/small/junit.xml").exists()
 
 
-@pytest.mark.nightly
 def test_repeating(project: Path) -> None:
     done = run(project, "plans", "--planc-repeat", "3", "-k", "moment")
     assert counts(done) == "3 passed, 15 deselected"
@@ -149,7 +146,6 @@ def test_a_bad_configuration_is_a_message(project: Path) -> None:
     assert "pytest_collector.py" not in done.stdout
 
 
-@pytest.mark.nightly
 def test_a_changed_plan_is_never_stale(project: Path) -> None:
     assert counts(run(project, "plans", "-k", "wrong")) == "1 failed, 5 deselected"
     plan = project / "plans/small.plan"
@@ -157,20 +153,17 @@ def test_a_changed_plan_is_never_stale(project: Path) -> None:
     assert counts(run(project, "plans", "-k", "wrong")) == "1 passed, 5 deselected"
 
 
-@pytest.mark.nightly
 def test_a_changed_library_is_never_stale(project: Path) -> None:
     assert len(collected(project, "plans")) == 6
     (project / "plans/words.plan").write_text(LIBRARY.replace("[1, 2]", "[1, 2, 3]"))
     assert len(collected(project, "plans")) == 7
 
 
-@pytest.mark.nightly
 def test_the_modules_of_the_project_are_left_alone(project: Path) -> None:
     run(project, "plans", "-k", "moment")
     assert not (project / "generated").exists()
 
 
-@pytest.mark.nightly
 def test_a_module_that_is_up_to_date_is_the_one_that_runs(project: Path) -> None:
     subprocess.run([sys.executable, "-m", "planc", "compile"], cwd=project, check=True)
     shutil.rmtree(project / ".planc")

@@ -27,7 +27,6 @@ def others(reports: Path) -> list[Path]:
     return sorted(reports.glob(".run-*"))
 
 
-@pytest.mark.nightly
 def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0
@@ -92,7 +91,6 @@ def test_mutate_does_not_run_twice_at_once(project: Path, planc: Planc) -> None:
     assert "another run is writing to reports/mutate" in done.err
 
 
-@pytest.mark.nightly
 def test_plain_pytest_also_uses_a_side_directory(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0

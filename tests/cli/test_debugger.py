@@ -118,7 +118,6 @@ def sit(svc: Path) -> Iterator[Callable[..., Terminal]]:
         terminal.close()
 
 
-@pytest.mark.nightly
 def test_a_node_stops_and_virtual_time_with_it(svc: Path, sit: Callable[..., Terminal]) -> None:
     terminal = sit("run")
     assert "virtual time is stopped" in terminal.until("(Pdb) ")
@@ -133,7 +132,6 @@ def test_a_node_stops_and_virtual_time_with_it(svc: Path, sit: Callable[..., Ter
     assert log.read_text() == "waited 0.0\n"
 
 
-@pytest.mark.nightly
 def test_quitting_the_debugger_ends_the_run(sit: Callable[..., Terminal]) -> None:
     terminal = sit("run")
     terminal.until("(Pdb) ")
@@ -142,7 +140,6 @@ def test_quitting_the_debugger_ends_the_run(sit: Callable[..., Terminal]) -> Non
     assert "the run was interrupted" in terminal.seen
 
 
-@pytest.mark.nightly
 def test_pdb_stops_where_an_expectation_failed(svc: Path, sit: Callable[..., Terminal]) -> None:
     (svc / "plans/small.plan").write_text(PLAN.replace("WANTED", "2"))
     (svc / "plans/svc.py").write_text(SERVICE.replace("breakpoint()", "pass"))
@@ -176,7 +173,6 @@ def test_pdb_stops_where_a_step_failed_on_real_processes_too(
     assert "1 failed" in terminal.seen
 
 
-@pytest.mark.nightly
 def test_without_a_terminal_the_node_continues_with_a_note(svc: Path) -> None:
     command = [sys.executable, "-m", "planc", "run"]
     done = subprocess.run(command, cwd=svc, capture_output=True, text=True, check=False,

@@ -46,7 +46,6 @@ def twice(project: Path) -> Path:
     return project / "plans/talker.py"
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_the_first_difference_is_named_with_the_line_it_came_from(
     twice: Path, planc: Planc
@@ -59,7 +58,6 @@ def test_the_first_difference_is_named_with_the_line_it_came_from(
     assert not list((twice.parent.parent / "reports").rglob("trace.txt"))
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_identical_runs_are_reported_as_deterministic(twice: Path, planc: Planc) -> None:
     twice.write_text(SERVICE.replace("LETTERS", 'set("abcdefgh")'))

@@ -42,7 +42,6 @@ def run_pytest(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, capture_output=True, text=True, timeout=120)
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_the_module_runs_without_the_compiler(started: Path, planc: Planc) -> None:
     done = planc("eject", TITLE)
@@ -59,7 +58,6 @@ def test_the_module_runs_without_the_compiler(started: Path, planc: Planc) -> No
     assert "1 passed" in ran.stdout
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_its_failure_is_replayed_by_pytest(started: Path, planc: Planc) -> None:
     planc("eject", TITLE)

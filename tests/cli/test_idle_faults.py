@@ -40,7 +40,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert main(["init"]) == 0
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_an_idle_fault_is_listed_and_a_failed_step_names_the_last_fault(
     capfd: pytest.CaptureFixture[str],

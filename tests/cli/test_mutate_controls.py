@@ -69,7 +69,6 @@ def test_a_surviving_expectation_is_reported_everywhere_and_can_be_replayed(regi
     assert "--seed 7 --control error-responses:load=no,lines=10" in replayed.out
 
 
-@pytest.mark.nightly
 def test_a_run_under_a_control_feeds_neither_baselines_nor_trends(register, planc):
     planc("run", "-k", "fast", "--control", "slowdown:delay=5ms,from=start")
 

@@ -67,7 +67,6 @@ def test_a_passing_run(project: Path, planc: Planc) -> None:
     assert (project / "generated/test_small.py").exists()
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_failure_shows_line_measured_wanted_and_replay(project: Path, planc: Planc) -> None:
     add(project, FAILING)
@@ -121,7 +120,6 @@ def test_a_test_that_is_not_there(project: Path, planc: Planc) -> None:
     assert "did you mean `test_a_moment_passes`?" in done.err
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 @pytest.mark.parametrize(
     ("arguments", "total"),
@@ -137,7 +135,6 @@ def test_selecting(project: Path, planc: Planc, arguments: list[str], total: str
     assert total in planc("run", *arguments).out
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_the_table_follows_the_plans(project: Path, planc: Planc) -> None:
     plan = project / "plans/small.plan"
@@ -218,7 +215,6 @@ def test_a_report_directory_that_cannot_exist(project: Path, planc: Planc, folde
         assert "the reports cannot be written" in done.err
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_report_that_becomes_unwritable_while_it_runs(project: Path, planc: Planc) -> None:
     """Even root cannot overwrite a folder with a file."""
@@ -240,7 +236,6 @@ def test_a_broken_conftest_shows_what_pytest_says(project: Path, planc: Planc) -
     assert "its output is in reports/pytest.log" in done.err
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 @pytest.mark.parametrize(
     ("who", "name"), [("getpid", "SIGINT"), ("getpid", "SIGKILL"), ("getppid", "SIGTERM")]
@@ -317,7 +312,6 @@ def test_the_starter_projects_bugs_are_caught(
     ]
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_claim_that_does_not_hold_is_a_finding(
     tmp_path: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
@@ -400,7 +394,6 @@ def test_a_run_that_cannot_start_leaves_no_passing_report(project: Path, planc: 
     assert not (project / "reports/small/junit.xml").exists()
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_plan_that_is_gone_has_no_result(project: Path, planc: Planc) -> None:
     shutil.copy(project / "plans/small.plan", project / "plans/old.plan")

@@ -63,7 +63,6 @@ def test_a_rate_that_is_gated_decides_instead_of_each_scenario(project: Path, pl
     assert "failed       success rate  66.7 %, 2 of 3" in done.out
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_profile_provides_default_options(project: Path, planc: Planc) -> None:
     text = (
@@ -177,7 +176,6 @@ def git(*words: str) -> None:
     subprocess.run(["git", *identity, *words], check=True, capture_output=True)
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 @pytest.mark.usefixtures("session_reused")
 def test_plans_may_not_become_weaker(project: Path, planc: Planc) -> None:

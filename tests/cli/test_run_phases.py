@@ -53,7 +53,6 @@ def test_each_phase_runs_what_no_other_has() -> None:
     ]
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_all_phases_are_one_run(run: Callable[..., Any], project: Path) -> None:
     done, ran, left = run(1)
@@ -63,7 +62,6 @@ def test_all_phases_are_one_run(run: Callable[..., Any], project: Path) -> None:
     assert (project / "reports/pytest.log").read_text().count("1 passed") == 3
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any], project: Path) -> None:
     (project / "planc.yaml").write_text("gates: {total-success-rate: 0%, medium: 0%}\n")

@@ -100,7 +100,6 @@ async def main(node):
 """
 
 
-@pytest.mark.nightly
 def test_line_coverage_of_a_service_outside_its_plans_folder(committed: Path, planc: Planc) -> None:
     (committed / "plans/shop.plan").write_text(SHOP)
     (committed / "shop.py").write_text(NODE)
@@ -121,7 +120,6 @@ def test_what_a_change_can_affect(committed: Path, planc: Planc) -> None:
     assert chosen(done.out) == {"a moment"}
 
 
-@pytest.mark.nightly
 def test_a_change_of_python_that_a_scenario_calls(committed: Path, planc: Planc) -> None:
     (committed / "helping.py").write_text("def help():\n    return 2\n")
     assert chosen(planc("run", "--changed-since", "main").out) == {"all is lost"}

@@ -25,7 +25,6 @@ scenario "needs a process" {
 """
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_only_undeclared_skips_fail_the_gate(project: Path, planc: Planc) -> None:
     (project / "plans/small.plan").write_text(PLAN)

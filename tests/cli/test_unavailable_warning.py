@@ -24,7 +24,6 @@ scenario "it needs a process" {
 """
 
 
-@pytest.mark.nightly
 def test_the_summary_warns_of_scenarios_that_did_not_run(tmp_path: Path) -> None:
     (tmp_path / "plans").mkdir()
     (tmp_path / "planc.yaml").touch()

@@ -69,7 +69,6 @@ def test_watch_is_restricted_to_the_named_tests(project: Path) -> None:
     assert left([this], [moment]) == (0, ())
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_watch_reruns_edits_reports_errors_and_stops(project: Path) -> None:
     plan = project / "plans/small.plan"

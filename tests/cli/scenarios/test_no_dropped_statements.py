@@ -103,7 +103,6 @@ DIFFERENT = (
 SEEN = 'expect log(n1) contains "PUT" and log(n2) contains "PUT" and log(n3) contains "PUT"'
 
 
-@pytest.mark.nightly
 def test_every_named_node_gets_the_request(project: Path) -> None:
     cases = {}
     for target in ("all of store", "each of store", "n1, n2, n3", "any 3 of nodes(store)"):
@@ -159,7 +158,6 @@ def test_a_command_runs_on_every_named_node(project: Path) -> None:
     assert results == ["passed", "failed", "inconclusive", "inconclusive", "passed"]
 
 
-@pytest.mark.nightly
 def test_a_call_that_was_never_sent_was_not_refused(project: Path) -> None:
     write, unsent = 'call viewer.write("a", 1)', "inconclusive: never sent"
     cases = {
@@ -181,7 +179,6 @@ def test_a_call_that_was_never_sent_was_not_refused(project: Path) -> None:
     check(project, cases)
 
 
-@pytest.mark.nightly
 def test_the_end_of_a_block_drops_nothing_silently(project: Path) -> None:
     until = 'run load until call kv.read("b") on n1 has value == 1 within 9s'
     early = until + ' { at 1s call kv.write("b", 1) on n1; '

@@ -78,7 +78,6 @@ def test_a_planted_bug_is_found_with_its_evidence(play: Any) -> None:
     assert "--plant forgets" in summary.replay
 
 
-@pytest.mark.nightly
 def test_the_same_seed_gives_the_same_bytes_whatever_the_hash_seed(project: Any) -> None:
     path = project.scenario(CRASH)
     code = (
@@ -127,7 +126,6 @@ def test_a_scenario_out_of_time_fails(play: Any) -> None:
     assert [s.line for s in summary.not_reached] == ["tiny.plan:12"]
 
 
-@pytest.mark.nightly
 def test_a_fault_without_a_target_is_inconclusive(play: Any) -> None:
     summary = play(
         """

@@ -54,7 +54,6 @@ def slowly(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(FaultMixin, "impair", later)
 
 
-@pytest.mark.nightly
 @pytest.mark.usefixtures("slowly")
 @pytest.mark.parametrize(("seconds", "proof"), [(0.5, "laid"), (4.0, "seen to hold")])
 def test_verification_is_not_part_of_the_duration(play: Any, seconds: float, proof: str) -> None:
@@ -69,7 +68,6 @@ def test_verification_is_not_part_of_the_duration(play: Any, seconds: float, pro
     assert fault.proof.startswith(proof)
 
 
-@pytest.mark.nightly
 @pytest.mark.usefixtures("slowly")
 def test_each_node_of_a_rolling_fault_gets_the_full_duration(play: Any) -> None:
     summary = play(

@@ -35,7 +35,6 @@ async def test_it_works(s: planc.Scenario) -> None:
 """
 
 
-@pytest.mark.nightly
 def test_chaos_goes_on_until_its_block_ends_and_depends_on_the_seed_alone(project: Any) -> None:
     path = project.module(CHAOS)
     runs = [project.run(path, seed=seed) for seed in (1, 1, 2)]

@@ -68,7 +68,6 @@ def pytest_in(tmp_path: Path) -> Run:
     return run
 
 
-@pytest.mark.nightly
 def test_a_failure_begins_with_the_plans_line_and_shows_no_stack(pytest_in: Run) -> None:
     out = pytest_in("-k", "bad", code=1).stdout
     assert "\ntiny.plan:14: statement 14\n    measured: count(leaders(store)) was 1: n1\n" in out
@@ -78,7 +77,6 @@ def test_a_failure_begins_with_the_plans_line_and_shows_no_stack(pytest_in: Run)
     assert "test_bad - tiny.plan:14" in out
 
 
-@pytest.mark.nightly
 def test_modules_of_one_name_in_two_folders(pytest_in: Run, tmp_path: Path) -> None:
     [module] = (tmp_path / "generated").rglob("test_*.py")
     (module.parent / "again").mkdir()
@@ -123,14 +121,12 @@ def test_cases_run_with_their_values_in_their_titles(pytest_in: Run, tmp_path: P
     assert {"size": 3, "who": "admin", "status": 200} in [s["params"] for s in found]
 
 
-@pytest.mark.nightly
 def test_tags_are_markers_also_when_pytest_is_strict(pytest_in: Run) -> None:
     out = pytest_in("--strict-markers", "-m", "con-lead", "-v").stdout
     assert "1 passed" in out
     assert pytest_in("--strict-markers", "-m", "small and not con-lead", code=1)
 
 
-@pytest.mark.nightly
 def test_x_stops_at_the_first_failure(pytest_in: Run) -> None:
     assert "1 failed, 1 passed" in pytest_in("-x", code=1).stdout
 
@@ -141,7 +137,6 @@ def test_a_skip_says_why(pytest_in: Run) -> None:
     assert "test_tiny.py" in out
 
 
-@pytest.mark.nightly
 def test_several_workers_share_the_work_and_the_report(pytest_in: Run, tmp_path: Path) -> None:
     out = pytest_in("-n", "2", code=1).stdout
     assert "1 failed, 5 passed, 1 skipped" in out
@@ -150,7 +145,6 @@ def test_several_workers_share_the_work_and_the_report(pytest_in: Run, tmp_path:
     assert (tmp_path / "reports/demo/tiny/junit.xml").is_file()
 
 
-@pytest.mark.nightly
 def test_pytests_own_junit_file_names_the_plans_line(pytest_in: Run, tmp_path: Path) -> None:
     pytest_in("--junitxml=j.xml", "-k", "bad", code=1)
     failure = ElementTree.parse(tmp_path / "j.xml").getroot().find(".//failure")
@@ -158,18 +152,15 @@ def test_pytests_own_junit_file_names_the_plans_line(pytest_in: Run, tmp_path: P
     assert failure.get("message", "").startswith("tiny.plan:14: statement 14")
 
 
-@pytest.mark.nightly
 def test_the_debugger_opens_where_a_scenario_failed(pytest_in: Run) -> None:
     out = pytest_in("--pdb", "-k", "bad", code=1, typed="p summary.seed + 40\nc\n").stdout
     assert "(Pdb) 40" in out
 
 
-@pytest.mark.nightly
 def test_a_planted_bug_runs_only_the_scenarios_that_claim_it(pytest_in: Run) -> None:
     assert "1 passed, 6 deselected" in pytest_in("--planc-plant", "forgets").stdout
 
 
-@pytest.mark.nightly
 def test_repetitions_have_seeds_and_folders_of_their_own(pytest_in: Run, tmp_path: Path) -> None:
     pytest_in("--planc-repeat", "3", "--planc-seed", "5", "-k", "good")
     found = [
@@ -183,7 +174,6 @@ def test_repetitions_have_seeds_and_folders_of_their_own(pytest_in: Run, tmp_pat
     ]
 
 
-@pytest.mark.nightly
 def test_progress_is_written_line_by_line(pytest_in: Run, tmp_path: Path) -> None:
     pytest_in("--planc-progress", "progress.jsonl", "-k", "good or bad", code=1)
     lines = [json.loads(line) for line in (tmp_path / "progress.jsonl").open()]

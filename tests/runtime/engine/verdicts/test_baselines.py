@@ -65,7 +65,6 @@ await s.expect(planc.not_slower_than_baseline(
     )
 
 
-@pytest.mark.nightly
 def test_stored_runs_are_used_without_a_fault_free_part(project: Any) -> None:
     path = project.scenario(
         """
@@ -89,7 +88,6 @@ def test_stored_runs_are_used_without_a_fault_free_part(project: Any) -> None:
 # --- the file -----------------------------------------------------------------------------------
 
 
-@pytest.mark.nightly
 def test_a_run_that_is_a_little_longer_is_compared_all_the_same(project: Any) -> None:
     body = """
 async with s.run(load, seconds={}):

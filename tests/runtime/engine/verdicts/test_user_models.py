@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-import pytest
-
 MODEL = """
 def register(state, operation):
     values = dict(state or ())
@@ -58,7 +56,6 @@ def test_a_model_that_raises_is_inconclusive_with_the_reason(project: Any) -> No
     assert "KeyError: 'missing'" in found.measured
 
 
-@pytest.mark.nightly
 def test_replicas_are_read_one_by_one(project: Any) -> None:
     """Only n1 serves reads itself, so reading only the other nodes shows nothing."""
     body = f'{RUN}await s.expect(planc.history().is_("replicas-equal"))'
