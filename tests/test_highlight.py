@@ -60,7 +60,6 @@ def test_kinds() -> None:
     assert ("Literal.Number", "5") in found
 
 
-@pytest.mark.nightly
 def test_highlighting_agrees_with_the_parser() -> None:
     """Patterns can only guess contextual keywords, but the guess must work on real plans."""
     found = [each for file in PLANS for each in _guesses(file.read_text("utf-8"))]

@@ -57,7 +57,6 @@ def test_remote_nodes_pass_the_lifecycle_tests(test: str, tmp_path: Path) -> Non
     getattr(lifecycle.TestLife(), test)(remote_backend.RemoteBackend(), tmp_path)
 
 
-@pytest.mark.nightly
 def test_a_plan_reads_remote_logs_and_files_and_the_report_keeps_the_logs(tmp_path: Path) -> None:
     package = tmp_path / "site" / "remote-1.dist-info"
     package.mkdir(parents=True)

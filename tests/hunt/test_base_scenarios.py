@@ -136,7 +136,6 @@ def test_an_invalid_range_is_reported_with_a_fix(read, project, planc, entry, ex
     assert (done.status, expected in done.err) == (2, True), done
 
 
-@pytest.mark.nightly
 @pytest.mark.process
 def test_a_fault_waits_for_the_changed_node_and_the_failover_is_measured(read):
     [base] = read("never count(leaders(store)) == 1\n" + LOAD_WITH_CRASH)

@@ -162,7 +162,6 @@ def test_no_value_is_tried_twice() -> None:
     assert sorted(tried) == ["false", "true"]
 
 
-@pytest.mark.nightly
 def test_a_load_writes_generated_values_and_reports_unexpected_outcomes(project: Any) -> None:
     path = project.module(
         """

@@ -122,7 +122,6 @@ def test_a_trial_is_not_blamed_for_a_backlog_that_never_drained(play: Any) -> No
     assert "had not recovered from the previous trial after 30 s" in summary.because
 
 
-@pytest.mark.nightly
 def test_a_service_that_never_served_has_no_backlog(play: Any) -> None:
     assert play(AFTER_OVERLOAD.format(fault="crash")).verdict == "failed"
 
