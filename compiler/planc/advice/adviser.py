@@ -256,7 +256,7 @@ class _FileAdviser:
 def _shows_a_guess(error: Diagnostic) -> bool:
     """Return whether an error can result from guessing a form, rather than from misusing one."""
     code = code_of(error.code)
-    names = ("unknown-name", "unknown-fault", *CAUSED_BY_FOREIGN_SYNTAX)
+    names = ("unknown-name", "unknown-fault", "unknown-function", *CAUSED_BY_FOREIGN_SYNTAX)
     return error.code.startswith(_SYNTAX) or (code is not None and code.name in names)
 
 
