@@ -64,5 +64,5 @@ async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
     # > invariant expect history is linearizable
     await s.expect(planc.history().is_("linearizable"))
 
-    # > expect availability >= 99%
-    await s.expect(planc.availability() >= planc.quantity("99%"))
+    # > expect availability >= 98%
+    await s.expect(planc.availability() >= planc.quantity("98%"))

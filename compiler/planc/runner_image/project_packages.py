@@ -42,7 +42,7 @@ def used_packages(names: set[str]) -> list[str]:
             *_top_level(package.read_text("RECORD") or ""),
             *(package.read_text("top_level.txt") or "").split(),
         }
-        name = canonicalize_name(package.metadata.get("Name") or "")
+        name = canonicalize_name(package.name or "")
         is_used = points.select(group="pytest11") or name in names or provided & names
         if name and is_used and not is_editable(package):
             found.add(str(name))

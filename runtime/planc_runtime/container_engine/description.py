@@ -46,7 +46,7 @@ class Description:
         return limits_of(self.info)
 
     def needs_runner(self) -> bool:
-        """The containers of a rootless engine cannot start this host's programs in their network."""
+        """A rootless engine's containers cannot start this host's programs in their network."""
         return self.is_rootless or not self.shares_this_host()
 
     def shares_this_host(self) -> bool:

@@ -51,7 +51,7 @@ class _SshConnection(unixconn.UnixHTTPConnection):  # type: ignore[misc]
 
 def _to_ssh(relay: socket.socket, ssh: subprocess.Popen[bytes]) -> None:
     assert ssh.stdin is not None
-    with suppress(OSError), io.BufferedWriter(ssh.stdin) as stdin:  # type: ignore[type-var]
+    with suppress(OSError), io.BufferedWriter(ssh.stdin) as stdin:
         while data := relay.recv(_CHUNK):
             stdin.write(data)
             stdin.flush()

@@ -78,4 +78,4 @@ def _import_path(request: RunRequest) -> list[PurePosixPath]:
         for each in own
         if each.is_relative_to(root) and not each.is_relative_to(environment)
     ]
-    return [in_runner(Path(each)) for each in (*request.python_path, *inside)]
+    return [in_runner(each) for each in (*map(Path, request.python_path), *inside)]

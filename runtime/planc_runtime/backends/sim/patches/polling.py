@@ -211,7 +211,7 @@ class Epoll:
 
 
 class _NoKernel:
-    """Stands in for the real instance of an `Epoll` on a system without epoll."""
+    """Replaces the real instance of an `Epoll` on a system without epoll."""
 
     closed = False
 
