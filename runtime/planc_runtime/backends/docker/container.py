@@ -42,6 +42,13 @@ class ContainerSpec:
     """Further fields of the container's configuration in the engine's API."""
     host_config: Mapping[str, Any] = field(default_factory=dict)
     """Further fields of its `HostConfig`."""
+    host_folders: tuple[str, ...] = ()
+    """The places of this host's programs in it. In a runner, they are not among the mounts."""
+
+    @property
+    def provided(self) -> tuple[str, ...]:
+        """The paths below which the files come from outside the container."""
+        return (*self.host_folders, *(mount["Target"] for mount in self.mounts))
 
 
 class Container:

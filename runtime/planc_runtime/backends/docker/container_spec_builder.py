@@ -83,6 +83,7 @@ class SpecBuilder:
             network=holder,
             user=own_user(),
             host_config={"CapAdd": capabilities},
+            host_folders=host_image_builder.sources(),
         )
 
     async def _on_image(

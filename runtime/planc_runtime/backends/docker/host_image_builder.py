@@ -54,12 +54,12 @@ def bind_mount(source: str | Path, *, writable: bool = False, target: str | None
 
 def mounts() -> list[Mount]:
     """Return the mounts that make up the root file system."""
-    return [] if runner_context.current() else [bind_mount(source) for source in _sources()]
+    return [] if runner_context.current() else [bind_mount(source) for source in sources()]
 
 
 def includes(folder: Path) -> bool:
     """Return whether the root file system already includes a directory of this host."""
-    return any(folder.is_relative_to(source) for source in _sources())
+    return any(folder.is_relative_to(source) for source in sources())
 
 
 def ensure_image(engine: EngineClient) -> str:
@@ -93,7 +93,8 @@ def root_container(labels: Mapping[str, str], *more: Mapping[str, Any]) -> dict[
 
 
 @functools.cache
-def _sources() -> tuple[str, ...]:
+def sources() -> tuple[str, ...]:
+    """Return the paths of this host that the root file system includes."""
     programs = [path for path in _PROGRAMS if os.path.isdir(path) and not os.path.islink(path)]
     settings = [f"/etc/{name}" for name in _SETTINGS if os.path.exists(f"/etc/{name}")]
     python = [sys.prefix, sys.base_prefix, *map(str, IMPORT_PATH)]

@@ -132,7 +132,7 @@ class Instrumentation:
             str(folder): str(store) if journaled else None for folder, store in stores.items()
         }
         mounts = {
-            **dict.fromkeys(mount["Target"] for mount in spec.mounts),
+            **dict.fromkeys(spec.provided),
             **dict.fromkeys(spec.host_config.get("Tmpfs", ())),
             str(placement.data): str(data),
             **{point: str(folder) for point, folder in volumes.items()},

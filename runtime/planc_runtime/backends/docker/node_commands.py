@@ -201,7 +201,7 @@ def _is_mounted(node: DockerNode, program: str) -> bool:
     if node.container is None or not os.path.isabs(program) or not os.path.exists(program):
         return True
     path = Path(program).resolve()
-    return any(path.is_relative_to(mount["Target"]) for mount in node.container.spec.mounts)
+    return any(map(path.is_relative_to, node.container.spec.provided))
 
 
 def _cause(reason: str) -> str:
