@@ -54,7 +54,7 @@ def test_an_invalid_plan_gives_its_diagnostic(mistake: ErrorExample, tmp_path: P
 def test_a_plan_with_syntax_errors_is_still_analysed(number: int, tmp_path: Path) -> None:
     mistake = load_error_examples("syntax")[number]
     (tmp_path / "store.plan").write_text(STORE)
-    (tmp_path / "example.plan").write_text(mistake.plan)
+    (tmp_path / "example.plan").write_text(mistake.plan, "utf-8")
 
     found = check([tmp_path / "example.plan"], root=tmp_path, cache=False).diagnostics
 

@@ -79,6 +79,7 @@ def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     assert "docker run --cap-add SYS_ADMIN" in done.stdout
 
 
+@pytest.mark.only_on("Linux")
 def test_available_capabilities_are_cached_and_missing_ones_are_not(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -112,6 +113,7 @@ def test_available_capabilities_are_cached_and_missing_ones_are_not(
         ["local"],
     ],
 )
+@pytest.mark.only_on("Linux")
 def test_a_cache_of_another_shape_is_ignored(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch, kept: object
 ) -> None:

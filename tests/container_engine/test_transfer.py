@@ -104,6 +104,16 @@ def test_only_changes_are_sent_again(tmp_path: Path) -> None:
     assert os.access(transfer.copy / "project/.env", os.X_OK)
 
 
+def test_a_changed_module_loses_its_bytecode(tmp_path: Path) -> None:
+    transfer = Transfer(tmp_path)
+    transfer.send()
+    cache = transfer.copy / "project/generated/__pycache__"
+    write_files(cache, {"test_a.cpython-311.pyc": "", "stack.cpython-311.pyc": ""})
+    (transfer.root / "generated/test_a.py").write_text('planc.library("stack.py") # changed\n')
+    transfer.send()
+    assert [each.name for each in cache.iterdir()] == ["stack.cpython-311.pyc"]
+
+
 def test_too_much_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     transfer = Transfer(tmp_path)
     monkeypatch.setattr(project_mirror, "MAX_SIZE", 10**6)

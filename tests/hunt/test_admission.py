@@ -152,6 +152,7 @@ def test_saturation_neither_causes_nor_hides_a_failure(
     assert bool(result.violations) == (verdict == "failed")
 
 
+@pytest.mark.only_on("Linux")
 def test_the_limits_of_a_container_count(tmp_path: Path) -> None:
     def write(idle_seconds: int, used_seconds: int) -> None:
         idle = idle_seconds * os.sysconf("SC_CLK_TCK")

@@ -51,6 +51,7 @@ def test_missing_file_and_folder_are_reported(tmp_path: Path) -> None:
     assert only_code(load(tmp_path, tmp_path)) == "PLC0001"
 
 
+@pytest.mark.only_on("Linux", "macOS")
 def test_a_special_file_is_not_read(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe.plan")
 

@@ -31,6 +31,9 @@ _NEED_LINUX = (
     "syncfs",
     "[O_TMPFILE]",
     "test_nodes.py::test_many_kills_leave_no_descriptors_behind",
+    "test_precise_timer.py::test_it_fires_at_each_time_and_not_before[True]",
+    # macOS reports only the peak of the memory, which earlier tests have raised.
+    "test_linearizable.py::test_time_and_memory_can_be_bounded[budget1]",
 )
 """Parts of the ids of single tests in the portable folders."""
 

@@ -100,6 +100,7 @@ def test_a_corrupt_file_is_replaced(saved: CacheFixture, corrupt: Callable[[byte
     assert saved.builds == 2
 
 
+@pytest.mark.only_on("Linux", "macOS")
 def test_a_file_that_others_can_write_is_replaced(saved: CacheFixture) -> None:
     saved.load()
     saved.path.chmod(0o666)

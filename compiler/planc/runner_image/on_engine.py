@@ -33,6 +33,11 @@ _VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"
 _PIP = f"{PYTHON} -m pip install --no-cache-dir --disable-pip-version-check --only-binary=:all:"
 _PLUGINS = "/usr/local/lib/docker/cli-plugins"
 _WARNING = "planc-warning: "
+_COMPILE = (
+    "import compileall, re, sysconfig; compileall.compile_dir(sysconfig.get_path('stdlib'), "
+    "quiet=2, rx=re.compile('/(site-packages|tests?|idlelib|lib2to3)/'))"
+)
+"""The official images have no bytecode, so every new container would compile its imports."""
 _IMAGES_KEPT = 4
 _SHOWN_LINES = 8
 
@@ -178,7 +183,7 @@ def _dockerfile(base: str, client: str | None, downloads: tuple[list[str], list[
         f"FROM {base}",
         "USER root",
         "ENTRYPOINT []",
-        f"RUN {json.dumps(['python3', '-c', check])}",
+        f"RUN {json.dumps(['python3', '-c', f'{check}; {_COMPILE}'])}",
         f"RUN {json.dumps(environment)}",
         f"RUN {json.dumps([*_PIP.split(), '--no-deps', *required])}",
         *[f"RUN {json.dumps(['sh', '-c', each_optional, 'sh', *optional])}"] * bool(optional),

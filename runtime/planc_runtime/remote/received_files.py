@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import os
 import shutil
 from contextlib import suppress
@@ -26,6 +27,10 @@ def apply(message: protocol.Message, work: Path) -> None:
     elif message.kind == "file":
         if path.is_dir():
             _remove(path)
+        elif path.suffix == ".py" and path.exists():
+            # Python would use old bytecode for a text of the same length from the same second.
+            for bytecode in path.parent.glob(f"__pycache__/{glob.escape(path.stem)}.*.pyc"):
+                bytecode.unlink(missing_ok=True)
         protocol.store_chunk(message, path)
         if fields["last"]:
             _describe(path, message)

@@ -16,7 +16,7 @@ from planc_runtime.history.windows import Intervals
 
 def checked(folder: Path, text: str, name: str = "two leaders", **options: Any) -> Verdict:
     path = folder / "n1.log"
-    path.write_text(text + "\n")
+    path.write_text(text + "\n", newline="")
     noted = LogSizes([len(text) + 1], [2.0])
     return was_reached(name, [Log("n1", path, noted)], **options)
 

@@ -48,6 +48,7 @@ def test_a_non_root_user_is_not_changed(tmp_path: Path, monkeypatch: pytest.Monk
 
 
 @only_root
+@pytest.mark.only_on("Linux")
 def test_a_user_owns_the_files_of_its_node(tmp_path: Path) -> None:
     as_user("nobody", ("true",), tmp_path, files_in(tmp_path))
     launch: Any = SimpleNamespace(files={"a/b/key": "secret"}, modes={"a/b/key": 0o600})
