@@ -12,7 +12,7 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run run-go suite test test-slow test-all coverage check check-platforms docs renew clean
+.PHONY: run run-go suite test test-slow test-all coverage check docs renew clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
@@ -56,15 +56,12 @@ check: $(VENV)/.for-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
+	$(BIN)/mypy --config-file tests/platforms/mypy-darwin.ini
+	$(BIN)/mypy --config-file tests/platforms/mypy-win32.ini
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python tests/wording/check.py
 	$(BIN)/planc compile plans --check
 	$(BIN)/planc lint plans
-
-# The portable code must use only what macOS and Windows have.
-check-platforms: $(VENV)/.for-test
-	$(BIN)/mypy --config-file tests/platforms/mypy-darwin.ini
-	$(BIN)/mypy --config-file tests/platforms/mypy-win32.ini
 
 # Regenerates every generated file, after a change to a plan, the grammar, a table or the emitter.
 renew: $(VENV)/.for-test
