@@ -26,13 +26,12 @@ STORIES = {
     if any(block.language == "console" and block.is_run for block in blocks)
 }
 SLOW = {
-    "docs/index.md",
+    "docs/mutation.md",
     "docs/tutorial.md",
     "docs/how-to/come-from-another-tool.md",
     "docs/how-to/test-a-compose-stack.md",
     "docs/how-to/test-a-go-server.md",
     "docs/how-to/test-a-running-system.md",
-    "docs/how-to/write-a-fault.md",
 }
 ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}
 """Pages that tests/kubernetes runs, because they must reach no cluster other than its own."""
