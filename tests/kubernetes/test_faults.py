@@ -214,8 +214,15 @@ def test_a_partition_holds_for_a_replaced_pod(run: Run) -> None:
         await pods.client.create(PODS, probe_pod("d", pods.address("c")))
         await pods.tracker.until(lambda: pods.tracker["d"].ready)
         assert pods.address("d") != old.address
+        service = await pods.service_address("d")
+
+        async def is_served() -> bool:
+            """kube-proxy refuses connections until it has learned of the new endpoint."""
+            answer = await pods.ask("a", "round_trips", service, SERVICE_PORT, 1, 30.0)
+            return isinstance(answer, list)
+
+        await eventually(is_served)
         await through_service(pods, "c", "d", expected=False)
-        await through_service(pods, "a", "d", expected=True)
         await asyncio.sleep(5)
         escaped = await pods.ask("d", "reached")
         healed = await fault.heal()
