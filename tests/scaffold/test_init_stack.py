@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from planc.cli.engine_options import Place
 from planc.cli.main import main
 from planc.cli.verbs import init
 from planc_vocabulary.compose.loader import DEFAULT_FILES
@@ -68,14 +69,14 @@ PET = r"""
 type: object
 example: {"in": "a \"{b}\"\n# c", "x-y": -1.5e-7, true: null, "if": [false, {}]}
 """
-MISSING_FOR_DOCKER = init._missing_for_docker
+FIND_DOCKER = init._docker
 
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     # The probe of the engine is another process.
-    monkeypatch.setattr(init, "_missing_for_docker", lambda root: ["start an engine"])
+    monkeypatch.setattr(init, "_docker", lambda root, given: (Place(), ["start an engine"]))
 
 
 def plan(capsys: pytest.CaptureFixture[str]) -> str:
@@ -234,7 +235,7 @@ def test_the_example_is_still_available() -> None:
 def test_a_missing_engine_is_reported_with_a_fix(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(init, "_missing_for_docker", MISSING_FOR_DOCKER)
+    monkeypatch.setattr(init, "_docker", FIND_DOCKER)
     monkeypatch.setenv("DOCKER_HOST", f"unix://{Path.cwd()}/missing.sock")
     Path("compose.yaml").write_text(STACK)
     assert main(["init"]) == 0
