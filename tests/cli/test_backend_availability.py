@@ -90,7 +90,7 @@ def test_available_capabilities_are_cached_and_missing_ones_are_not(
         asked.append(command)
         return subprocess.CompletedProcess(command, 0, json.dumps(answer), "")
 
-    monkeypatch.setattr(host_capabilities.subprocess, "run", run)
+    monkeypatch.setattr(subprocess, "run", run)
     assert planc("check", "--on", "local").status == 0
     assert planc("check", "--on", "local").status == 0
     assert len(asked) == 1
@@ -122,7 +122,7 @@ def test_a_cache_of_another_shape_is_ignored(
     def run(command: list[str], **options: object) -> subprocess.CompletedProcess[str]:
         return subprocess.CompletedProcess(command, 0, json.dumps(answer), "")
 
-    monkeypatch.setattr(host_capabilities.subprocess, "run", run)
+    monkeypatch.setattr(subprocess, "run", run)
     assert planc("check", "--on", "local").status == 0
     file = project / ".planc/machine.json"
     fresh = json.loads(file.read_text())

@@ -15,7 +15,10 @@ from pathlib import Path
 
 import pytest
 
+from planc.cli.engine_options import place_of
+from planc.cli.run_options import run_parser
 from planc.errors import UsageError
+from planc.runner.engine import choice
 from planc.runner.engine.choice import engine_for
 from planc_runtime.backends.docker import engine_probe
 from planc_runtime.container_engine.address import Address, find_engine
@@ -195,3 +198,15 @@ def test_the_doctor_says_what_an_engine_lacks(
     with fake_engine(**info) as port:
         monkeypatch.setenv("DOCKER_HOST", f"tcp://127.0.0.1:{port}")
         assert words in engine_probe.status(engine_probe.probe())
+
+
+def test_the_option_lets_a_run_look_for_a_remote_engine(monkeypatch: pytest.MonkeyPatch) -> None:
+    def unreachable(address: Address) -> None:
+        raise CannotRun("it does not answer")
+
+    monkeypatch.setenv("DOCKER_HOST", "tcp://engine.invalid:2375")
+    monkeypatch.setattr(choice, "connect", unreachable)
+
+    with pytest.raises(UsageError, match="another machine"):
+        place_of(run_parser().read([]), ["docker"])
+    assert place_of(run_parser().read(["--allow-remote-engine"]), ["docker"]).engine is None

@@ -17,6 +17,8 @@ from support import emulation
 from support.docker import require_engine
 from support.isolated_engine import Laptop, isolated_engine, leftovers
 
+collect_ignore = ["laptop"]
+
 
 @pytest.fixture(scope="session")
 def engine(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:

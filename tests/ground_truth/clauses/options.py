@@ -98,10 +98,12 @@ OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
 ELSEWHERE = {
     # These need a repository, a scheduler, a terminal or several runs, and have tests of their own.
     "--allow-host": "external/test_hooks.py",
+    "--allow-remote-engine": "container_engine/test_address.py",
     "--changed-since": "cli/test_run_selection.py",
     "--check-determinism": "cli/test_determinism.py",
     "--coverage": "cli/test_run_selection.py",
     "--dask": "hunt/test_dask_executor.py",
+    "--lf": "cli/test_rerun_and_json.py",
     "--new-baseline": "gates/test_trend.py",
     "--output-format": "cli/test_main.py",
     "--pdb": "cli/test_debugger.py",

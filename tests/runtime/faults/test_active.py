@@ -41,7 +41,9 @@ def lease(end: Evidence) -> CallbackHandle:
 def test_a_fault_whose_healing_is_indeterminate_is_indeterminate(
     ends: list[Evidence], hold: InjectionStatus
 ) -> None:
-    fault: Any = SimpleNamespace(kind="slow_disk", location=None, describe=lambda: "slow disk")
+    fault: Any = SimpleNamespace(
+        kind="slow_disk", location=None, trigger=None, describe=lambda: "slow disk"
+    )
     topology: Any = SimpleNamespace(world=SimpleNamespace(now=lambda: 1.0))
     line: Any = lambda location: "a.plan:1"  # noqa: E731
     faults = ActiveFaults(topology, line, lambda kind, **fields: None)
@@ -54,7 +56,9 @@ def test_a_fault_whose_healing_is_indeterminate_is_indeterminate(
 
 @pytest.mark.parametrize("outcome", ["applied", "healed early", "refused"])
 def test_a_slow_fault_starts_when_it_is_requested(outcome: str) -> None:
-    fault: Any = SimpleNamespace(kind="delete_pod", location=None, describe=lambda: "delete pod")
+    fault: Any = SimpleNamespace(
+        kind="delete_pod", location=None, trigger=None, describe=lambda: "delete pod"
+    )
     clock, events = [1.0], []
     topology: Any = SimpleNamespace(world=SimpleNamespace(now=lambda: clock[0]))
     line: Any = lambda location: "a.plan:1"  # noqa: E731
