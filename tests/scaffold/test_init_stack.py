@@ -97,6 +97,14 @@ def test_each_standard_name_is_found(name: str, capsys: pytest.CaptureFixture[st
     assert "  planc run  " in capsys.readouterr().out
 
 
+def test_the_variable_that_chose_the_files_is_named(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text("services: {a: {image: x}}")
+    Path("more.yaml").write_text("services: {b: {image: x}}")
+    Path(".env").write_text("COMPOSE_FILE=compose.yaml:more.yaml")
+    plan(capsys)
+    assert "read compose.yaml, more.yaml, as COMPOSE_FILE says" in capsys.readouterr().out
+
+
 def test_services_and_dependencies_get_faults_and_jobs_do_not(
     capsys: pytest.CaptureFixture[str],
 ) -> None:

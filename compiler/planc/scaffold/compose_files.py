@@ -48,6 +48,12 @@ def compose_files(folder: Path, named: Sequence[str] = ()) -> list[str]:
     return found
 
 
+def origin_of_files(folder: Path) -> str:
+    """Return the words that say who chose the files, if the command line named none."""
+    is_listed = listed_files(os.path.abspath(folder), os.environ, read_file)
+    return f", as {VARIABLE} says" if is_listed else ""
+
+
 def candidates(folder: Path) -> list[str]:
     """Return the file that Compose would find in a folder, or else those that define services."""
     default = [name for name in DEFAULT_FILES if os.path.lexists(folder / name)]

@@ -149,6 +149,7 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     """`again` is the command that generates the plan from the running stack."""
     from planc.cli.console import colored
     from planc.diagnostics.render import render
+    from planc.scaffold.compose_files import origin_of_files
     from planc.scaffold.plan_summary import plan_notes, summary_lines
     from planc.scaffold.project_files import stack_project
 
@@ -167,7 +168,8 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
         print("fix that, then run `planc run`" if files else "nothing was written")
         return CANNOT_RUN
     plan = project.plan
-    print(f"read {', '.join(project.compose_files)} (services: {len(plan.services)})")
+    origin = "" if given.file else origin_of_files(folder)
+    print(f"read {', '.join(project.compose_files)}{origin} (services: {len(plan.services)})")
     print(*summary_lines(plan), sep="\n")
     for note in (*project.left_out, *plan.facts.notes, *plan_notes(plan)):
         print(f"note: {note}")
