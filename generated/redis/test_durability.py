@@ -83,8 +83,8 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
 ) -> None:
 
-    # > run visits for 3s
-    async with s.run(visits, seconds=3.0):
+    # > run visits for 3500ms
+    async with s.run(visits, seconds=planc.quantity("3500ms")):
         pass
 
     # > lose unsynced writes of n1
