@@ -77,7 +77,7 @@ class HeldLock(Rule):
 
     def __init__(self, spec: LoadSpec, faults: FaultReader, substitute: Substitute) -> None:
         self._faults, self._substitute = faults, substitute
-        self._locks = (None, f"{spec.keys.name or spec.name}-0")
+        self._locks = (None, f"{spec.key_prefix}-0")
         self._restart_edges, self._challenges = faults().restart_edges, 0
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
@@ -102,7 +102,7 @@ class SparedCounters(Rule):
 
     def __init__(self, spec: LoadSpec, faults: FaultReader) -> None:
         self._faults = faults
-        self._first, self._second = (f"{spec.keys.name or spec.name}-{n}" for n in (0, 1))
+        self._first, self._second = (f"{spec.key_prefix}-{n}" for n in (0, 1))
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         is_spared = op[0].meaning.verb in COUNTS and key_of(op) == self._first

@@ -107,7 +107,7 @@ class ReservedKeys(Rule):
     def __init__(self, spec: LoadSpec, reservation: Reservation, clock: Callable[[], float]):
         self._reservation = reservation
         self._sampler = _Sampler(spec, reservation, clock)
-        prefix = spec.keys.name or spec.name
+        prefix = spec.key_prefix
         numbers = range(reservation.first + spec.part, reservation.last + 1, spec.parts)
         self._names = (f"{prefix}-{number}" for number in numbers[:-1])
         self._spare_key = f"{prefix}-{numbers[-1]}"

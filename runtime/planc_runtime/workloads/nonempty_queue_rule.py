@@ -16,7 +16,7 @@ class Backlog(Rule):
 
     def __init__(self, spec: LoadSpec, substitute: Substitute) -> None:
         self._substitute = substitute
-        self._queues = (None, f"{spec.keys.name or spec.name}-0")
+        self._queues = (None, f"{spec.key_prefix}-0")
         self._waiting = 0
         """Messages that are certainly in the queue, unless it has lost them."""
 

@@ -76,7 +76,7 @@ class OperationGenerator:
         self._rng = rng
         self._values = values
         turns = itertools.count(spec.part, spec.parts)
-        self._keys = KeyGenerator(spec.keys.name or spec.name, spec.keys, rng, turns)
+        self._keys = KeyGenerator(spec.key_prefix, spec.keys, rng, turns)
         self._generated = (
             spec.values.generated[turn % len(spec.values.generated)]
             for turn in itertools.count(spec.part, spec.parts)

@@ -187,6 +187,11 @@ class LoadSpec:
     fault_rules: frozenset[FaultRule] = frozenset()
 
     @property
+    def key_prefix(self) -> str:
+        """The beginning of the names of its keys."""
+        return self.keys.name or self.name
+
+    @property
     def most(self) -> float:
         """The number of operations after which it stops."""
         return math.inf if self.limit is None else len(range(self.part, self.limit, self.parts))
