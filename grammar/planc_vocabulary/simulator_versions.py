@@ -12,7 +12,9 @@ MEETS_FAULTS = 4
 """The first version whose loads send volleys before faults, and choose the kinds within a burst."""
 KEEPS_DAMAGE = 5
 """The first version whose loads keep deleted keys, held locks and missed writes across a fault."""
-CURRENT = 5
+ORDERS_RACES = 6
+"""The first version whose loads overtake cache fills, and read at once after a change."""
+CURRENT = 6
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

@@ -18,7 +18,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads.operation_generator import OperationGenerator
-from planc_runtime.workloads.operation_rules import GeneratedOperation
+from planc_runtime.workloads.operation_rules import GeneratedOperation, key_of, with_key
 from planc_runtime.workloads.spec import BurstShape
 from planc_vocabulary.operation_verbs import READING_VERBS
 
@@ -39,8 +39,12 @@ class _Style(NamedTuple):
     stagger: float = 0.0
     """The part of an operation's duration over which the others begin."""
     reads_lead: bool = False
-    followers: Literal["drawn", "twins", "opposites"] = "drawn"
-    """Twins are of the leader's kind. Opposites read what it changes."""
+    followers: Literal["drawn", "twins", "opposites", "overtaker"] = "drawn"
+    """Twins are of the leader's kind. Opposites read what it changes. An overtaker changes the key
+    of a read, which is the first since an earlier change and so misses a cache.
+    """
+    chases: bool = False
+    """True if a read follows as soon as the last change of the burst has been answered."""
 
 
 _TOGETHER, _SPREAD = _Style(same_key=True), _Style(same_key=False, reads_lead=True)
@@ -62,6 +66,14 @@ _CHOSEN_KINDS = (
 """The mix seldom brings the kinds that these need: two writes in one handler, or reads at each
 stage of a write.
 """
+_ORDERED = (
+    _Style(same_key=True, stagger=0.1, reads_lead=True, followers="overtaker"),
+    _Style(same_key=True, reads_lead=True, followers="overtaker", chases=True),
+    _Style(same_key=True, stagger=0.45, reads_lead=True, followers="overtaker"),
+)
+"""An overtaken read may fill a cache with the old value, or share that value with a later read."""
+_PATIENCE = 16
+"""The most operations that go alone before such a burst. A lopsided mix needs its other bursts."""
 _TIMED = 5
 """The number of recent leaders of a kind from which its usual duration is taken."""
 
@@ -102,9 +114,13 @@ class Bursts:
         self._shape, self._generator, self._log = shape, generator, log
         self._open: list[GeneratedOperation] = []
         self._leader = Member(0, 0.0, in_flight=False)
-        self._size = self._wait = self._followers = self._owed_alone = 0
-        styles = _STYLES + _CHOSEN_KINDS * shape.chooses_kinds
-        self._styles = itertools.cycle(styles if generator.changes_data else (_SPREAD,))
+        self._size = self._wait = self._followers = self._owed_alone = self._prepared = 0
+        self._styles = itertools.cycle(_styles(shape, generator))
+        self._invalidation: tuple[GeneratedOperation, Member] | None = None
+        """The change that prepares the next burst with an overtaker."""
+        self._overtaker: GeneratedOperation | None = None
+        """The change of which the open burst still needs a twin."""
+        self._chased: Member | None = None
         self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
         self.owed_to_volley = 0
         """The number of next operations that belong to a volley. See `workloads.volleys`."""
@@ -115,7 +131,12 @@ class Bursts:
     @property
     def wants_more(self) -> bool:
         """Whether the next operation would join a burst if it were sent now."""
-        return 0 < len(self._open) < self._size and self._leader.in_flight
+        return (0 < len(self._open) < self._size and self._leader.in_flight) or self.may_chase
+
+    @property
+    def may_chase(self) -> bool:
+        """Whether the open burst waits for a read of what it has just changed."""
+        return self._chased is not None and not self._chased.in_flight
 
     def volley_duration(self, part: float = 1.0) -> float:
         """Return a part of the usual seconds of the slowest kind that a volley sends."""
@@ -131,6 +152,7 @@ class Bursts:
             self._size = 2
             if len(self._open) == 1:
                 self._wait = _SPARSE
+            return self.wants_more and not self.may_chase
         return self.wants_more
 
     def next(self, process: int, now: float) -> tuple[GeneratedOperation, Member | None]:
@@ -138,30 +160,79 @@ class Bursts:
         if self.owed_to_volley:
             self.owed_to_volley -= 1
             return self._generator.to_interrupt(process), None
+        if self.may_chase:
+            self._chased = None
+            return self._generator.rival(self._open[0], process, twin=False, opposite=True), None
         if self.wants_more:
             return self._follower(process, now)
-        if self._open and self._leader.seconds:
-            self._durations[self._open[0][0].name].append(self._leader.seconds)
-        overwrites = sum(kind.meaning.verb in _OVERWRITES for kind, _ in self._open)
-        self._owed_alone += overwrites if overwrites > 1 and self._shares_key else 0
-        if self._shape.reads_back and len(self._open) > 1:
-            self._generator.read_soon(self._open)
-        self._open = []
+        self._close()
         op, is_free = self._generator.draw(process)
+        if self._next_style.followers == "overtaker" and self._is_patient():
+            is_usable = is_free and key_of(op) is not None
+            return self._towards_overtaking(op, Member(process, now)) if is_usable else (op, None)
         reads = op[0].meaning.verb in READING_VERBS
         is_alone = self._owed_alone > 0 and op[0].meaning.verb in _OVERWRITES
         if not is_free or (reads and not self._next_style.reads_lead) or self._wait > 0 or is_alone:
             self._wait -= 1
             self._owed_alone -= is_alone
             return op, None
-        self._style, self._next_style = self._next_style, next(self._styles)
-        self._size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
-        seconds = self._duration(op[0].name) if self._shape.chooses_kinds else self._leader.seconds
-        self.pause = self._style.stagger * seconds / (self._size - 1 or 1)
-        self._open, self._leader = [op], Member(process, now)
-        self._wait = _SPARSE if self._shape.measured else 1
+        size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
+        self._begin(op, Member(process, now), size)
         self._log.contends |= self._shares_key and not reads
         return op, self._leader
+
+    def _begin(self, op: GeneratedOperation, leader: Member, size: int) -> None:
+        self._style, self._next_style = self._next_style, next(self._styles)
+        self._open, self._size = [op], size
+        seconds = self._duration(self._timed) if self._shape.chooses_kinds else self._leader.seconds
+        self.pause = self._style.stagger * seconds / (size - 1 or 1)
+        self._leader = leader
+        self._chase(op, leader)
+        self._wait = _SPARSE if self._shape.measured else 1
+
+    def _chase(self, op: GeneratedOperation, member: Member) -> None:
+        if self._style.chases and op[0].meaning.verb not in READING_VERBS:
+            self._chased = member
+
+    @property
+    def _timed(self) -> str:
+        """The name under which the leader is timed. A read that misses a cache is slower."""
+        return self._open[0][0].name + " (cold)" * (self._style.followers == "overtaker")
+
+    def _close(self) -> None:
+        if self._open and self._leader.seconds:
+            self._durations[self._timed].append(self._leader.seconds)
+        overwrites = sum(kind.meaning.verb in _OVERWRITES for kind, _ in self._open)
+        self._owed_alone += overwrites if overwrites > 1 and self._shares_key else 0
+        if self._shape.reads_back and len(self._open) > 1:
+            self._generator.read_soon(self._open)
+        self._open, self._overtaker, self._chased = [], None, None
+
+    def _is_patient(self) -> bool:
+        """Count an operation that prepares for an overtaker, or skip those styles after many."""
+        self._prepared += 1
+        if self._prepared <= _PATIENCE:
+            return True
+        self._invalidation, self._prepared = None, 0
+        self._next_style = next(each for each in self._styles if each.followers != "overtaker")
+        return False
+
+    def _towards_overtaking(
+        self, op: GeneratedOperation, member: Member
+    ) -> tuple[GeneratedOperation, Member | None]:
+        """Send a change alone, and let the first read after it lead a burst on its key."""
+        if self._invalidation is None:
+            if op[0] not in self._generator.interruptible:
+                return op, None
+            self._invalidation = op, member
+            return op, member
+        change, changer = self._invalidation
+        if changer.in_flight or op[0].meaning.verb not in READING_VERBS:
+            return op, None
+        op = with_key(op, key_of(change))
+        self._invalidation, self._overtaker, self._prepared = None, change, 0
+        self._begin(op, member, 2)
+        return op, member
 
     @property
     def _shares_key(self) -> bool:
@@ -169,7 +240,9 @@ class Bursts:
         return may_share and self._style.same_key
 
     def _follower(self, process: int, now: float) -> tuple[GeneratedOperation, Member]:
-        if self._shares_key:
+        if self._overtaker is not None:
+            op = self._generator.rival(self._overtaker, process, twin=True)
+        elif self._shares_key:
             # A lost update needs two writes, which a mix of mostly reads would seldom bring.
             changes = self._open[0][0].meaning.verb not in READING_VERBS
             self._followers += changes
@@ -181,6 +254,16 @@ class Bursts:
             op = self._generator.neighbour(self._open, process, twin=twin)
         self._open.append(op)
         member = Member(process, now)
+        self._chase(op, member)
         if self._shape.measured:
             self._log.pairs.append((self._leader, member))
         return op, member
+
+
+def _styles(shape: BurstShape, generator: OperationGenerator) -> tuple[_Style, ...]:
+    if not generator.changes_data:
+        return (_SPREAD,)
+    styles = _STYLES + _CHOSEN_KINDS * shape.chooses_kinds
+    if not (shape.orders_races and generator.may_fill_cache):
+        return styles
+    return (*(each._replace(chases=each.followers == "opposites") for each in styles), *_ORDERED)

@@ -342,6 +342,8 @@ class Client:
             if self._needs_replies:
                 self._run.arguments.ended(self._op, self._process, Reply(Outcome.OK, value))
             self._scheduler.idle(self, now)
+            if (bursts := self._run.bursts) is not None and bursts.may_chase:
+                self._hurry(bursts)
         except Exception as error:
             self._run.fail(error)
 

@@ -99,6 +99,11 @@ class OperationGenerator:
         self._reading = [kind for kind in used if kind.meaning.verb in READING_VERBS]
         self.interruptible = [k for k in used if k.meaning.verb not in READING_VERBS | _TAKING]
         """The kinds that change data, and whose interruption leaves the history decidable."""
+        self.may_fill_cache = all(
+            any(kind.meaning.key is not None for kind in each)
+            for each in (self._reading, self.interruptible)
+        )
+        """True if it both reads and changes single keys."""
         self._elements: ReservedElements | None = None
         self._rules = [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
         swaps = any("old" in k.meaning.roles for k in kinds)

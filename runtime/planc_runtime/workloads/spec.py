@@ -136,6 +136,8 @@ class BurstShape:
     """False for the styles of simulator 3, whose pinned seeds keep their histories."""
     reads_back: bool = False
     """True if the next reads go to the keys that a burst has changed."""
+    orders_races: bool = False
+    """True if some bursts wait for the response to an earlier operation."""
 
 
 class FaultRule(Enum):

@@ -12,7 +12,12 @@ from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
-from planc_vocabulary.simulator_versions import KEEPS_DAMAGE, MEETS_FAULTS, SEEKS_CONDITIONS
+from planc_vocabulary.simulator_versions import (
+    KEEPS_DAMAGE,
+    MEETS_FAULTS,
+    ORDERS_RACES,
+    SEEKS_CONDITIONS,
+)
 
 _PROPERTIES = frozenset({"is_", "no_acknowledged_write_is_lost"})
 _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
@@ -63,7 +68,9 @@ def burst_shape(
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
-    return shape(min(_SIZE, spec.clients), same_key=same_key)
+    is_ordered = same_key and not measured and _is_at_least(ORDERS_RACES, config)
+    is_ordered &= spec.keys.distribution not in IN_TURN
+    return shape(min(_SIZE, spec.clients), same_key=same_key, orders_races=is_ordered)
 
 
 def _reads_own_value(spec: LoadSpec, flow: str) -> bool:
