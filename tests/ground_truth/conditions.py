@@ -83,11 +83,14 @@ def under(family: Family, condition: str) -> Family:
         shapes["clients"] = [max(shapes["clients"])]
     if condition == "restart":
         defects = defects | _ONLY_AFTER_RESTART.get(family.name, {})
-        plan, shapes["restart"] = _behind_gateways(plan), _RESTARTS
+        plan = _behind_gateways(plan, is_real_time=family.backend != "sim")
+        shapes["restart"] = _RESTARTS
     qualities = " ".join(defects.values()).split()
     expectations = {**family.expectations, **_TAILS}
     expectations = {name: texts for name, texts in expectations.items() if name in qualities}
     needs_exposure = condition == "overlap" and family.name in _MEASURED
+    # A ratio to a baseline that is only a lower bound proves nothing in either direction.
+    needs_exposure |= condition == "retry" and family.name == "baseline"
     behaviours = {
         name: Behaviour(breaks, " ".join(expectations), provoked=not needs_exposure)
         for name, breaks in defects.items()
@@ -109,7 +112,7 @@ def _is_used(dimension: str, plan: str) -> bool:
     return re.search(rf"\$\{{?{dimension}\b", plan) is not None
 
 
-def _behind_gateways(plan: str) -> str:
+def _behind_gateways(plan: str, *, is_real_time: bool) -> str:
     """Put two gateways before the service, and restart one, so that its clients move away."""
     declarations, body = plan.split('scenario "cell" {')
     run = re.search(r"run ([\w, ]+) for (\d+)s", body)
@@ -119,7 +122,9 @@ def _behind_gateways(plan: str) -> str:
         lambda found: f"{_GATEWAY}cluster store {{\n nodes 2 of gateway\n {found[1]}\n}}",
         declarations,
     )
-    body = f"run {loads} for {seconds}s {{ at {seconds * 300}ms $restart }}"
+    # On real processes, the clients take a while to return to the gateway.
+    length = seconds + 4 * is_real_time
+    body = f"run {loads} for {length}s {{ at {seconds * 300}ms $restart }}"
     return f'{declarations}scenario "cell" {{\n  {body}\n  $expectations\n}}\n'
 
 

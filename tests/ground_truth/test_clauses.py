@@ -122,7 +122,6 @@ def compare(row: Row, first: Any, second: Any, backend: str) -> str:
     return "" if two == wanted else f"the second plan is {two}, not {wanted}: {why_two}"
 
 
-@pytest.mark.nightly
 def test_every_clause_has_a_row() -> None:
     clauses = {each for each in clauses_of_grammar() if each.partition(".")[0] not in NO_CLAUSES}
     assert {clause for row in ROWS for clause in row.clauses} == clauses

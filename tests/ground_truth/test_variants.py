@@ -24,6 +24,9 @@ REGRESSIONS = {
     ("deletes+flow", "late_deletes"),
     ("deletes+flow", "healthy"),
     ("ids+flow", "healthy"),
+    ("register+flow", "not_modified_304"),
+    ("deletes@retry", "drops:delete"),
+    ("windows@overlap", "corrupt_after"),
 }
 """Cells that have had a wrong verdict."""
 IN_REAL_TIME = {"set", "counter", "queue", "ids", "orders"}

@@ -99,6 +99,9 @@ def flow_steps(
             if step.changes:
                 changed = True
                 unconfirmed = _unconfirmed(reply, flow) if reply.fields else None
+            elif step.name is not None and operation.verb in READ_ONLY:
+                # A response such as 304 has no value, which does not mean that the key has none.
+                unconfirmed = None if reply.outcome is Outcome.OK else reply
         if step.name is not None:
             names[step.name] = reply.value
     return _completed(operation, names, reply.node, unconfirmed)

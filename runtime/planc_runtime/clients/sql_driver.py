@@ -34,6 +34,8 @@ _LOGIN = re.compile(
 )
 """Messages of permanent login failures. No driver has an error code for them."""
 _SQLSTATE = re.compile(r"[0-9A-Z]{5}")
+_CONNECTION_EXCEPTION = re.compile(r"08[0-9A-Z]{3}")
+"""The class of SQLSTATEs. A server also uses it for its own connections to other servers."""
 _LEVEL = re.compile(r"[A-Za-z]+( [A-Za-z]+)*")
 _LEVELS = (
     "set session characteristics as transaction isolation level {}",
@@ -189,6 +191,26 @@ class Driver:
             return False
         return not getattr(self._connection, "closed", False)
 
+    def _is_cut_off(self, error: Exception) -> bool:
+        """Return whether an error has ended the connection.
+
+        A rollback does not show that if the driver skips it outside a transaction, as pg8000 does.
+        """
+        is_named = any(map(_CONNECTION_EXCEPTION.fullmatch, codes_of(error)))
+        if not (is_named or self._is_of_transport(error)):
+            return False
+        try:
+            self._fetch("select 1")
+        except Exception as repeated:
+            return is_named or self._is_of_transport(repeated)
+        return False
+
+    def _is_of_transport(self, error: Exception) -> bool:
+        """Return whether an error may have come from the connection, and not from the server."""
+        names = ("InterfaceError", "OperationalError")
+        kinds = tuple(getattr(self._module, name, OSError) for name in names)
+        return isinstance(error, OSError) or (isinstance(error, kinds) and not codes_of(error))
+
     # The following methods decide whether an error proves that nothing was committed.
 
     def _failed(self, error: Exception, query: str, executed: bool, *, wrote: bool) -> SqlError:
@@ -198,7 +220,7 @@ class Driver:
         counted changed rows, as it does for the rows that OR FAIL keeps.
         """
         earlier, self._transaction = self._transaction, None
-        found = _to_sql_error(error, lost=not self._roll_back())
+        found = _to_sql_error(error, lost=not self._roll_back() or self._is_cut_off(error))
         is_programming_error = isinstance(error, self._module.ProgrammingError)
         shape = analyze_query(query)
         unsent = (

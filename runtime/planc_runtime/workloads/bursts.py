@@ -266,4 +266,7 @@ def _styles(shape: BurstShape, generator: OperationGenerator) -> tuple[_Style, .
     styles = _STYLES + _CHOSEN_KINDS * shape.chooses_kinds
     if not (shape.orders_races and generator.may_fill_cache):
         return styles
+    if shape.measured:
+        # The only read of a pair must arrive while the service still works on the change.
+        return tuple(e._replace(stagger=0.3) if e.followers == "opposites" else e for e in styles)
     return (*(each._replace(chases=each.followers == "opposites") for each in styles), *_ORDERED)

@@ -45,6 +45,7 @@ from planc_runtime.workloads.spec import (
     ValueShape,
 )
 from planc_runtime.workloads.value_pool import ValuePool
+from planc_runtime.workloads.visible_delete_rule import VisibleDeletes
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
 
@@ -105,7 +106,9 @@ class OperationGenerator:
         )
         """True if it both reads and changes single keys."""
         self._elements: ReservedElements | None = None
-        self._rules = [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
+        # A later rule can overrule the key that an earlier one has chosen.
+        self._rules: list[Rule] = [VisibleDeletes()] if VisibleDeletes.applies_to(spec) else []
+        self._rules += [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
         swaps = any("old" in k.meaning.roles for k in kinds)
         self.needs_replies = bool(self._value_pool or self._rules or swaps)
         """True if the generator needs the replies to earlier operations."""

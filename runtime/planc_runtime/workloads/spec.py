@@ -137,7 +137,7 @@ class BurstShape:
     reads_back: bool = False
     """True if the next reads go to the keys that a burst has changed."""
     orders_races: bool = False
-    """True if some bursts wait for the response to an earlier operation."""
+    """False for the styles of simulator 5 and earlier, and if the plan may rely on its keys."""
 
 
 class FaultRule(Enum):

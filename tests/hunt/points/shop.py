@@ -21,7 +21,8 @@ def replace(path, text, *, sync_name=True, ignored=()):
     path.with_suffix(".new").replace(path)
     if sync_name:
         directory = os.open(path.parent, os.O_RDONLY)
-        os.fsync(directory)
+        with contextlib.suppress(*ignored):
+            os.fsync(directory)
         os.close(directory)
 
 

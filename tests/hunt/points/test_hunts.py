@@ -88,7 +88,7 @@ def test_an_unsynced_file_of_the_start_is_named_and_hides_no_other_point(planc: 
 
     text = words(findings()[0])
     assert "it is enough to lose the writes to KEY." in text
-    assert "place: 8 of 8 points, 28 trials, 1 failed" in done.out
+    assert "place: 8 of 8 points, 30 trials, 1 failed" in done.out
 
 
 def test_a_check_that_needs_the_whole_load_is_no_finding_and_no_pass(planc: Planc) -> None:

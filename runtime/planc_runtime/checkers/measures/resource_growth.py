@@ -8,6 +8,8 @@ autocorrelation of the residuals (Bartlett 1935).
 
 A process that warms up grows in steps, so its line fits badly and its interval is wide. It cannot
 have grown by more than the range of its readings, which limits the interval on both sides.
+A leak that begins late fits badly too, but goes on. The growth is therefore at least the height of a
+climb that lasts until the last reading.
 """
 
 from __future__ import annotations
@@ -87,7 +89,19 @@ def _rise(found: Slope, readings: Sequence[Reading], length: float) -> tuple[flo
     covered = readings[-1][0] - readings[0][0]
     spread = (max(values) - min(values)) / covered if covered > 0 else inf
     limit = max(spread, abs(found.value))
-    return max(found.low, -limit) * length, min(found.high, limit) * length
+    low = max(found.low, -limit)
+    if (lasting := _final_climb(values)) > 0:
+        low = max(low, min(lasting / length, found.value))
+    return low * length, min(found.high, limit) * length
+
+
+def _final_climb(values: Sequence[float]) -> float:
+    """Return by how much a long rise that lasts until the end exceeds everything before it."""
+    start = len(values) - 1
+    while start and values[start - 1] < values[start]:
+        start -= 1
+    is_long = len(values) - start >= _MIN_READINGS
+    return values[-1] - max(values[: start + 1]) if is_long else 0.0
 
 
 def _line(node: str, found: Slope, unit: str) -> str:

@@ -68,7 +68,7 @@ def burst_shape(
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
-    is_ordered = same_key and not measured and _is_at_least(ORDERS_RACES, config)
+    is_ordered = same_key and _is_at_least(ORDERS_RACES, config)
     is_ordered &= spec.keys.distribution not in IN_TURN
     return shape(min(_SIZE, spec.clients), same_key=same_key, orders_races=is_ordered)
 

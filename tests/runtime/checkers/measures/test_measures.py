@@ -270,6 +270,14 @@ def test_a_leak_is_certain_and_a_warm_start_is_not() -> None:
     assert (files.value, files.unit) == (pytest.approx(10), "files")
 
 
+def test_a_leak_that_begins_late_is_certain_and_a_collected_heap_is_not() -> None:
+    late = [(t / 2, 1e6 + 1e7 * max(0, t - 8)) for t in range(16)]
+    collected = [(t / 2, 1e6 + 1e7 * (t % 8)) for t in range(16)]
+    found = measured("memory growth", [], readings={"late": late, "collected": collected})
+    assert found.bounds["late"][0] == pytest.approx(7e7)
+    assert found.bounds["collected"][0] < 0
+
+
 @given(st.lists(st.tuples(st.integers(0, 50), st.integers(-9, 9)), min_size=2))
 def test_no_other_line_through_the_means_fits_better(readings: list[tuple[int, int]]) -> None:
     def error(candidate: float) -> float:
