@@ -8,8 +8,8 @@ autocorrelation of the residuals (Bartlett 1935).
 
 A process that warms up grows in steps, so its line fits badly and its interval is wide. It cannot
 have grown by more than the range of its readings, which limits the interval on both sides.
-A leak that begins late fits badly too, but goes on. The growth is therefore at least the height of a
-climb that lasts until the last reading.
+A leak that begins late fits badly too, but goes on. The growth is therefore at least the height of
+a climb that lasts until the last reading.
 """
 
 from __future__ import annotations
