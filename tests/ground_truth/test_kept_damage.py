@@ -11,10 +11,12 @@ CLIENT = """read(k) GET "/read/{k}" returns json.value
   cached(k) GET "/cached/{k}" returns json.value
   write(k, v) PUT "/write/{k}" json { value: v }
   increment(k) POST "/increment/{k}"
+  raise_by(k, amount) as increment POST "/increment/{k}" json { amount: amount }
   delete(k) DELETE "/delete/{k}"
   acquire(k, owner) POST "/acquire/{k}" json { owner: owner }
   release(k, owner) POST "/release/{k}" json { owner: owner }"""
 RESTART = "run traffic for 4s { at 2s restart n1 }\n expect history is"
+CRASH = RESTART.replace("restart n1", "crash n1 for 1s")
 EACH = "for each acknowledged api.write within 1s"
 AGREES = f"""run traffic for 4s {{ at 900ms skew n1 by 1s for 1200ms }}
   expect call api.cached(k) agrees with call api.read(k) {EACH}"""
@@ -23,6 +25,7 @@ CASES = {
     "frees_locks": (1, "acquire 50%, release 50%", f"{RESTART} mutually-exclusive"),
     "misses_updates": (4, "write 50%, read 50%", AGREES),
     "replays_twice": (3, "increment 70%, read 30%", f"{RESTART} counter-total"),
+    "replays_earlier": (1, "raise_by 70%, read 30%", f"{CRASH} counter-total"),
     "repeats": (8, "write 60%, read 40%", f"{RESTART} linearizable"),
 }
 

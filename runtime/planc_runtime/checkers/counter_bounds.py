@@ -5,7 +5,7 @@ updates.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from itertools import accumulate
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -14,6 +14,8 @@ from planc_runtime.checkers.realtime_order import Moment, completion, invocation
 from planc_runtime.history import Operation
 
 COUNTS = frozenset({"increment", "decrement"})
+_MOST_SIZES = 16
+_LARGEST_SUM = 256
 
 
 class CounterBounds:
@@ -23,6 +25,7 @@ class CounterBounds:
         changes = [(operation, _amount(operation)) for operation in operations]
         self._invoked = _Sums((invocation(o), amount) for o, amount in changes)
         self._ended = _Sums((completion(o), amount) for o, amount in changes)
+        self._by_size = _by_size(changes)
 
     def least(self, read: Operation) -> float:
         """Return the lower bound: of the concurrent and indeterminate changes, only decrements
@@ -32,6 +35,22 @@ class CounterBounds:
 
     def most(self, read: Operation) -> float:
         return self._ended.losses(invocation(read)) + self._invoked.gains(completion(read))
+
+    def can_exceed_least(self, read: Operation, excess: float) -> bool:
+        """Return whether some of the changes that a read may include add up to this difference.
+
+        It is true if the amounts are too many or too large to tell quickly.
+        """
+        # The changes that are left out add up to the rest.
+        target = min(excess, self.most(read) - self.least(read) - excess)
+        if not self._by_size or not 0 < target <= _LARGEST_SUM:
+            return True
+        sums, mask = 1, (2 << int(target)) - 1
+        for size, (invoked, ended) in self._by_size.items():
+            count = bisect_left(invoked, completion(read)) - bisect_left(ended, invocation(read))
+            for _ in range(min(count, int(target) // size)):
+                sums |= (sums << size) & mask
+        return target == int(target) and bool(sums >> int(target))
 
     def acknowledged(self, before: Moment) -> float:
         """Return the sum of the changes that were acknowledged before a moment."""
@@ -67,6 +86,20 @@ class _Sums:
 
     def losses(self, before: Moment) -> float:
         return self._losses[bisect_left(self._moments, before)]
+
+
+def _by_size(
+    changes: Sequence[tuple[Operation, float]],
+) -> dict[int, tuple[list[Moment], list[Moment]]]:
+    """Return the sorted invocations and completions by amount, if only some sums are possible."""
+    sizes = {abs(amount) for _, amount in changes} - {0}
+    if sizes == {1} or len(sizes) > _MOST_SIZES or not all(each % 1 == 0 for each in sizes):
+        return {}
+    groups = {int(size): [o for o, amount in changes if abs(amount) == size] for size in sizes}
+    return {
+        size: (sorted(map(invocation, group)), sorted(map(completion, group)))
+        for size, group in groups.items()
+    }
 
 
 def _amount(operation: Operation) -> float:

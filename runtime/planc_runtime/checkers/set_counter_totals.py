@@ -165,8 +165,8 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
 
     The option `initial` is the counter's initial value. A read must include the changes
     acknowledged before its invocation. It may include those that were invoked before its completion
-    and did not fail. An increment that returned a number is also a read, of the value either before
-    or after it.
+    and did not fail, each in full or not at all. An increment that returned a number is also a
+    read, of the value either before or after it.
     """
     wanted = "counter-total"
     initial = number(canonical(options.get("initial", 0)))
@@ -189,6 +189,10 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
         low, high = initial + tally.least(read), initial + tally.most(read)
         if not low <= number(canonical(read.value)) <= high:
             return _miscounted(wanted, read, tally, low, high)
+        if not tally.can_exceed_least(read, number(canonical(read.value)) - low):
+            measured = f"a read returned {value_text(read.value)}, which no choice among the "
+            measured += "concurrent and unknown changes adds up to"
+            return violated(wanted, measured, [read], [describe(read), *tally.sums(read)])
         conclusive += tally.counted(read)
     if counting and not conclusive:
         return inconclusive(wanted, "no read followed an acknowledged change")

@@ -43,8 +43,10 @@ class _Style(NamedTuple):
     """Twins are of the leader's kind. Opposites read what it changes. An overtaker changes the key
     of a read, which is the first since an earlier change and so misses a cache.
     """
-    chases: bool = False
-    """True if a read follows as soon as the last change of the burst has been answered."""
+    chasers: tuple[Literal["twin", "read"], ...] = ()
+    """These follow the last change of the burst, each as soon as the one before is answered."""
+    is_session: bool = False
+    """True if one client sends everything, so that nothing overlaps."""
 
 
 _TOGETHER, _SPREAD = _Style(same_key=True), _Style(same_key=False, reads_lead=True)
@@ -68,10 +70,12 @@ stage of a write.
 """
 _ORDERED = (
     _Style(same_key=True, stagger=0.1, reads_lead=True, followers="overtaker"),
-    _Style(same_key=True, reads_lead=True, followers="overtaker", chases=True),
+    _Style(same_key=True, reads_lead=True, followers="overtaker", chasers=("read",)),
     _Style(same_key=True, stagger=0.45, reads_lead=True, followers="overtaker"),
 )
 """An overtaken read may fill a cache with the old value, or share that value with a later read."""
+_SESSION = _Style(same_key=True, chasers=("twin", "read"), is_session=True)
+"""Replication can reorder two quick changes, whose order is known only if they do not overlap."""
 _PATIENCE = 16
 """The most operations that go alone before such a burst. A lopsided mix needs its other bursts."""
 _TIMED = 5
@@ -121,6 +125,7 @@ class Bursts:
         self._overtaker: GeneratedOperation | None = None
         """The change of which the open burst still needs a twin."""
         self._chased: Member | None = None
+        self._chasers: deque[str] = deque()
         self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
         self.owed_to_volley = 0
         """The number of next operations that belong to a volley. See `workloads.volleys`."""
@@ -135,8 +140,13 @@ class Bursts:
 
     @property
     def may_chase(self) -> bool:
-        """Whether the open burst waits for a read of what it has just changed."""
-        return self._chased is not None and not self._chased.in_flight
+        """Whether the open burst waits for a chaser, whose predecessor has been answered."""
+        return bool(self._chasers) and self._chased is not None and not self._chased.in_flight
+
+    @property
+    def keeps_client(self) -> bool:
+        """Whether the next operation should come from the client that has just been answered."""
+        return self._style.is_session
 
     def volley_duration(self, part: float = 1.0) -> float:
         """Return a part of the usual seconds of the slowest kind that a volley sends."""
@@ -149,7 +159,7 @@ class Bursts:
     def admit(self, advance: float) -> bool:
         """Return whether the next operation may be sent this many seconds early."""
         if advance > _MAX_ADVANCE:
-            self._size = 2
+            self._size = min(self._size, 2)
             if len(self._open) == 1:
                 self._wait = _SPARSE
             return self.wants_more and not self.may_chase
@@ -161,8 +171,9 @@ class Bursts:
             self.owed_to_volley -= 1
             return self._generator.to_interrupt(process), None
         if self.may_chase:
-            self._chased = None
-            return self._generator.rival(self._open[0], process, twin=False, opposite=True), None
+            twin, self._chased = self._chasers.popleft() == "twin", Member(process, now)
+            op = self._generator.rival(self._open[0], process, twin=twin, opposite=not twin)
+            return op, self._chased
         if self.wants_more:
             return self._follower(process, now)
         self._close()
@@ -177,7 +188,7 @@ class Bursts:
             self._owed_alone -= is_alone
             return op, None
         size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
-        self._begin(op, Member(process, now), size)
+        self._begin(op, Member(process, now), 1 if self._next_style.is_session else size)
         self._log.contends |= self._shares_key and not reads
         return op, self._leader
 
@@ -191,8 +202,8 @@ class Bursts:
         self._wait = _SPARSE if self._shape.measured else 1
 
     def _chase(self, op: GeneratedOperation, member: Member) -> None:
-        if self._style.chases and op[0].meaning.verb not in READING_VERBS:
-            self._chased = member
+        if op[0].meaning.verb not in READING_VERBS:
+            self._chased, self._chasers = member, deque(self._style.chasers)
 
     @property
     def _timed(self) -> str:
@@ -269,4 +280,9 @@ def _styles(shape: BurstShape, generator: OperationGenerator) -> tuple[_Style, .
     if shape.measured:
         # The only read of a pair must arrive while the service still works on the change.
         return tuple(e._replace(stagger=0.3) if e.followers == "opposites" else e for e in styles)
-    return (*(each._replace(chases=each.followers == "opposites") for each in styles), *_ORDERED)
+    styles = tuple(e._replace(chasers=("read",) * (e.followers == "opposites")) for e in styles)
+    if generator.rereads:
+        styles = tuple(
+            e for at in range(0, len(styles), 2) for e in (*styles[at : at + 2], _SESSION)
+        )
+    return styles + _ORDERED

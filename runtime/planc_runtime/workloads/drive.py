@@ -163,7 +163,8 @@ class ClosedLoop:
         """See `Scheduler`. Without pauses, the next client that gets a response joins the burst."""
         self.until = -math.inf
         if self._thinking:
-            client, (timer, due) = next(iter(self._thinking.items()))
+            waiting = self._thinking.items()
+            client, (timer, due) = next(reversed(waiting) if bursts.keeps_client else iter(waiting))
             if now < due < self._end_time and bursts.admit(due - now):
                 timer.cancel()
                 del self._thinking[client]
@@ -273,7 +274,7 @@ class OpenLoop:
         self._hurried += 1
         self._due.append(now)
         # Neighbouring clients use different nodes, and a race may need one node or two.
-        place = self._hurried % len(self._idle)
+        place = -1 if bursts.keeps_client else self._hurried % len(self._idle)
         self._idle[place].wake()
         del self._idle[place]
 

@@ -19,7 +19,7 @@ from planc_runtime.workloads.operation_rules import (
     key_of,
     with_key,
 )
-from planc_runtime.workloads.spec import LoadSpec
+from planc_runtime.workloads.spec import LARGEST_AMOUNT, LoadSpec
 from planc_vocabulary.operation_semantics import VALUES
 
 _CHALLENGES = 4
@@ -28,6 +28,8 @@ _LATE = 4
 """A write is late once it has taken this many times as long as usual."""
 _RETRY = 1.0
 """Seconds within which a service is expected to repeat a write."""
+_LAST_READ = 0.2
+"""Seconds before the end of that time from which the next read looks for the repeated write."""
 
 
 class FaultState(NamedTuple):
@@ -112,14 +114,33 @@ class SparedCounters(Rule):
         return with_key(op, self._first) if op[0].meaning.verb in COUNTS else op
 
 
+class RoundAmounts(Rule):
+    """Reserves one amount for the changes of counters whose outcome a fault may leave unknown.
+
+    A few different amounts add up to nearly any sum, and so would excuse a lost or repeated change.
+    """
+
+    def __init__(self, faults: FaultReader) -> None:
+        self._faults = faults
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if self._faults().is_active:
+            return self.adjust_volley(op, process)
+        return _with_amount(op, lambda amount: min(amount, LARGEST_AMOUNT - 1))
+
+    def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        return _with_amount(op, lambda _: LARGEST_AMOUNT)
+
+
 class LateWrites(Rule):
     """Reads and overwrites the key of a write that is late or unknown, and then leaves it alone.
 
     A service that repeats a write after a lost response then restores a value that was replaced.
     """
 
-    def __init__(self, clock: Callable[[], float]) -> None:
-        self._clock = clock
+    def __init__(self, clock: Callable[[], float], *, reads_again: bool) -> None:
+        self._clock, self._reads_again = clock, reads_again
+        self._last_read_at = inf
         self._durations: deque[float] = deque(maxlen=9)
         self._in_flight: dict[int, tuple[float, Hashable]] = {}
         self._key: Hashable = None
@@ -133,6 +154,8 @@ class LateWrites(Rule):
             began, key = next(iter(self._in_flight.values()))
             if self._clock() - began > _LATE * median(self._durations):
                 self._watch(key)
+        if not self._verbs and self._clock() >= self._last_read_at:
+            self._verbs, self._last_read_at = ["read"], inf
         if self._verbs and op[0].meaning.verb == self._verbs[-1]:
             self._verbs.pop()
             return with_key(op, self._key)
@@ -141,6 +164,7 @@ class LateWrites(Rule):
     def _watch(self, key: Hashable) -> None:
         if self._clock() >= self._until:
             self._key, self._verbs, self._until = key, ["write", "read"], self._clock() + _RETRY
+            self._last_read_at = self._until - _LAST_READ if self._reads_again else inf
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         if op[0].meaning.verb != "write":
@@ -162,6 +186,14 @@ class LateWrites(Rule):
             self._durations.append(self._clock() - write[0])
         elif reply.outcome is Outcome.UNKNOWN:
             self._watch(write[1])
+
+
+def _with_amount(op: GeneratedOperation, chosen: Callable[[int], int]) -> GeneratedOperation:
+    kind, args = op
+    if kind.meaning.verb not in COUNTS:
+        return op
+    pairs = zip(kind.meaning.roles, args, strict=True)
+    return kind, tuple(chosen(arg) if role == "amount" else arg for role, arg in pairs)
 
 
 def _stores(op: GeneratedOperation) -> bool:

@@ -24,6 +24,7 @@ from planc_runtime.workloads.fault_rules import (
     FrozenKeys,
     HeldLock,
     LateWrites,
+    RoundAmounts,
     SparedCounters,
 )
 from planc_runtime.workloads.fencing_token_rule import FencingTokens
@@ -36,8 +37,10 @@ from planc_runtime.workloads.operation_rules import (
     key_of,
     with_key,
 )
+from planc_runtime.workloads.session_read_rule import SessionReads
 from planc_runtime.workloads.spec import (
     IN_TURN,
+    LARGEST_AMOUNT,
     FaultRule,
     KeySpace,
     LoadSpec,
@@ -105,9 +108,11 @@ class OperationGenerator:
             for each in (self._reading, self.interruptible)
         )
         """True if it both reads and changes single keys."""
+        self.rereads = spec.rereads
         self._elements: ReservedElements | None = None
         # A later rule can overrule the key that an earlier one has chosen.
         self._rules: list[Rule] = [VisibleDeletes()] if VisibleDeletes.applies_to(spec) else []
+        self._rules += [SessionReads()] if spec.rereads else []
         self._rules += [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
         swaps = any("old" in k.meaning.roles for k in kinds)
         self.needs_replies = bool(self._value_pool or self._rules or swaps)
@@ -214,9 +219,11 @@ class OperationGenerator:
             return
         verbs = self._by_verb.keys()
         if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:
-            yield LateWrites(clock)
+            yield LateWrites(clock, reads_again=bool(spec.bursts and spec.bursts.orders_races))
         if FaultRule.FROZEN_KEYS in spec.fault_rules:
             yield FrozenKeys(spec, faults)
+        if FaultRule.ROUND_AMOUNTS in spec.fault_rules:
+            yield RoundAmounts(faults)
         if FaultRule.SPARED_COUNTERS in spec.fault_rules and spec.keys.count > 1:
             yield SparedCounters(spec, faults)
         if FaultRule.HELD_LOCK in spec.fault_rules and {"acquire", "release"} <= verbs:
@@ -305,7 +312,7 @@ class OperationGenerator:
             case "old":
                 return self._known.get(key)
             case "amount" | "ttl":
-                return self._rng.randint(1, 10)
+                return self._rng.randint(1, LARGEST_AMOUNT)
             case "client":
                 return f"c{process}{self._spec.client_suffix}"
             case "sequence":

@@ -15,6 +15,7 @@ from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 IN_TURN = ("sequential", "latest")
 """The distributions that write their keys in turn. A plan may read such keys by name later."""
+LARGEST_AMOUNT = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,6 +147,7 @@ class FaultRule(Enum):
     FROZEN_KEYS = auto()
     HELD_LOCK = auto()
     LATE_WRITES = auto()
+    ROUND_AMOUNTS = auto()
     SPARED_COUNTERS = auto()
 
 
@@ -187,6 +189,8 @@ class LoadSpec:
     """True if the workload has subscribers, whose checkers need the role of every argument."""
     bursts: BurstShape | None = None
     fault_rules: frozenset[FaultRule] = frozenset()
+    rereads: bool = False
+    """True if a client's reads prefer the key that it has just used."""
 
     @property
     def key_prefix(self) -> str:

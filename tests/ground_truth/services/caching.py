@@ -1,4 +1,4 @@
-"""A cache in front of a store. Its defects need a write that overtakes a read of the store."""
+"""A cache in front of a store. Its defects need a write that overtakes another operation."""
 
 import asyncio
 from collections import Counter
@@ -36,6 +36,10 @@ class Caching(Service):
         self.store[key] = value
         self.writes[key] += 1
         self.cache.pop(key, None)
+        if self.has("reorders"):
+            # The change comes back to the cache through a bus that does not keep the order.
+            delay = self.random.uniform(0, 0.025)
+            asyncio.get_running_loop().call_later(delay, self.cache.__setitem__, key, value)
 
 
 async def main(node):

@@ -10,9 +10,10 @@ class Forgetful(Service):
         super().__init__(node)
         self.values, self.cache = {}, {}
         entries = self.recorded()
-        for verb, key, value in entries + entries[-1:] * self.has("replays_twice"):
+        again = entries[-1:] * self.has("replays_twice") + entries[:1] * self.has("replays_earlier")
+        for verb, key, value in entries + again:
             if verb == "count":
-                self.values[key] = self.values.get(key, 0) + 1
+                self.values[key] = self.values.get(key, 0) + value
             elif verb == "put" or (verb == "lock" and not self.has("frees_locks")):
                 self.values[key] = value
             elif not self.has("revives"):
@@ -27,15 +28,19 @@ class Forgetful(Service):
         if not (self.has("misses_updates") and 1 < self.elapsed() < 2):
             self.cache[key] = value
         if self.has("repeats") and self.requests >= 50 and not self._exposed:
+            # Among simultaneous writes, one that is repeated may legitimately have been the last.
+            await asyncio.sleep(0.002)
+            if self._exposed or self.values[key] != value:
+                return
             self.expose()
             await asyncio.sleep(0.3)
             self.record("put", key, value)
             self.values[key] = value
 
-    async def on_increment(self, key):
+    async def on_increment(self, key, amount=1):
         await asyncio.sleep(0.004)
-        self.record("count", key, None)
-        self.values[key] = self.values.get(key, 0) + 1
+        self.record("count", key, amount)
+        self.values[key] = self.values.get(key, 0) + amount
 
     async def on_cached(self, key):
         return self.cache.get(key)

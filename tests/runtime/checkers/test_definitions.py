@@ -6,6 +6,7 @@ writes are in the tests of those checkers.
 
 from __future__ import annotations
 
+import itertools
 import random
 from collections import Counter
 from collections.abc import Iterator
@@ -184,6 +185,24 @@ def test_a_counter_agrees_with_brute_force(seed: int) -> None:
     possible = any(all(shows(read, beginning) for read in reads) for beginning in beginnings)
     if adds:
         assert fails("counter-total", made) != possible
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_a_counter_with_amounts_agrees_with_brute_force(seed: int) -> None:
+    rng = random.Random(seed)
+    amounts = [rng.choice((-1, 1, 1)) * rng.randint(0, 9) for _ in range(4)]
+    optional = [
+        op(n, "increment" if amount > 0 else "decrement", "k", abs(amount), at=(2, 9))
+        for n, amount in enumerate(amounts, 2)
+    ]
+    optional[0].outcome, optional[0].completed = Outcome.UNKNOWN, 3
+    possible = {5 + sum(chosen) for n in range(5) for chosen in itertools.combinations(amounts, n)}
+
+    for value in range(min(possible) - 1, max(possible) + 2):
+        read = op(1, "read", "k", at=(4, 5), value=value)
+        every = (op(0, "increment", "k", 5, at=(0, 1)), *optional, read)
+        made = history(*(replace(each, index=-1) for each in every))
+        assert fails("counter-total", made) == (value not in possible)
 
 
 @settings(max_examples=200, deadline=None)

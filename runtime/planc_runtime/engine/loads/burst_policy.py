@@ -8,7 +8,7 @@ from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_ch
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.scenario_requirements import names_in
+from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
@@ -18,6 +18,7 @@ from planc_vocabulary.simulator_versions import (
     ORDERS_RACES,
     SEEKS_CONDITIONS,
 )
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 _PROPERTIES = frozenset({"is_", "no_acknowledged_write_is_lost"})
 _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
@@ -46,6 +47,19 @@ def keeps_damage(config: ScenarioConfig) -> bool:
     return _is_at_least(KEEPS_DAMAGE, config) and sends_volleys(config)
 
 
+def orders_races(config: ScenarioConfig) -> bool:
+    """Return whether loads may choose an operation by those that came just before it."""
+    return _is_at_least(ORDERS_RACES, config)
+
+
+def rereads(config: ScenarioConfig, spec: LoadSpec) -> bool:
+    """Return whether clients should read again what they have used, for a check of sessions."""
+    body = config.declaration.body
+    is_checked = not SESSION_PROPERTIES.isdisjoint(strings_in(body))
+    may_move = spec.keys.distribution not in IN_TURN and spec.limit is None
+    return is_checked and may_move and orders_races(config)
+
+
 def _is_at_least(wanted: int, config: ScenarioConfig) -> bool:
     version = simulator_version(config.declaration, config.options)
     return version is None or version >= wanted
@@ -68,7 +82,7 @@ def burst_shape(
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
-    is_ordered = same_key and _is_at_least(ORDERS_RACES, config)
+    is_ordered = same_key and orders_races(config)
     is_ordered &= spec.keys.distribution not in IN_TURN
     return shape(min(_SIZE, spec.clients), same_key=same_key, orders_races=is_ordered)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc_runtime.engine.loads.burst_policy import keeps_damage
+from planc_runtime.engine.loads.burst_policy import keeps_damage, orders_races
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in
@@ -25,6 +25,7 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
         FaultRule.FROZEN_KEYS: may_move and "agrees" in names_in(body),
         FaultRule.HELD_LOCK: not expected.isdisjoint({"mutually-exclusive", "linearizable"}),
         FaultRule.LATE_WRITES: may_move and "linearizable" in expected,
+        FaultRule.ROUND_AMOUNTS: orders_races(config) and "counter-total" in expected,
         FaultRule.SPARED_COUNTERS: may_move and "counter-total" in expected,
     }
     return frozenset(rule for rule, is_needed in needed.items() if is_needed)
