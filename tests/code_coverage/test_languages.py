@@ -159,7 +159,7 @@ def image_project(name, root):
         found = None if program.startswith("/") else Path(shutil.which(program)).resolve()
         runtime = [found.parents[1], *Path("/etc").glob("java-*")] if name == "java" else []
         base = import_image(
-            f"planc-test/coverage-{name}:1",
+            f"planc-test/coverage-{name.replace('+', 'x')}:1",
             [str(found or root / "app" / program.removeprefix("/srv/"))],
             paths=runtime,
         )

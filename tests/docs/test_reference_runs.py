@@ -84,6 +84,9 @@ ELSEWHERE = {
 }
 """Entries whose examples are tested in separate plans, with the location."""
 LEFT_OUT = (
+    "upgrade store to raft_kv_2",  # tests/lifecycle/test_upgrades.py has several versions
+    'upgrade n1 to image "store:2.0" as "2.0"',
+    'upgrade n2 to build "next" with arg VERSION = "2.0"',
     "limit memory of n1 to 64MiB",  # possible for real processes only
     'expect history is linearizable as python "models:stack"',  # a model is code of its own
     'play anomalies over sessions at "repeatable read" showing ["write skew"]',  # plans/anomalies

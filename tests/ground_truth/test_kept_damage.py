@@ -26,6 +26,7 @@ CASES = {
     "misses_updates": (4, "write 50%, read 50%", AGREES),
     "replays_twice": (3, "increment 70%, read 30%", f"{RESTART} counter-total"),
     "replays_earlier": (1, "raise_by 70%, read 30%", f"{CRASH} counter-total"),
+    "shows_early": (200, "write 60%, read 40%", f"{CRASH} linearizable"),
     "repeats": (8, "write 60%, read 40%", f"{RESTART} linearizable"),
 }
 

@@ -15,6 +15,7 @@ from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import unit_of
+from planc.vocabulary.functions import FUNCTIONS
 
 
 class ScenarioBodyWriter:
@@ -92,6 +93,11 @@ class ScenarioBodyWriter:
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
             code, prefix = in_scenario(self.exprs, node.call), "await "
+        elif any(map(_fetches, m.walk(node.value))):
+            code, prefix = (
+                call("s.fetch", Constant(node.name), self.exprs.maybe(node.value)),
+                "await ",
+            )
         else:
             value = self.exprs.maybe(node.value)
             code, prefix = call("s.let", Constant(node.name), value), ""
@@ -207,3 +213,8 @@ class ScenarioBodyWriter:
         self.enter(inner)
         self.block(node.body, depth + 1)
         self.enter(outer)
+
+
+def _fetches(part: object) -> bool:
+    function = FUNCTIONS.get(part.function) if isinstance(part, m.Apply) else None
+    return function is not None and function.fetches

@@ -63,7 +63,7 @@ SCENARIO = frozenset(
     {
         "run", "over", "do", "call", "http", "exec", "python", "cluster", "wait", "wait_until",
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
-        "let", "each", "when", "times", "find_largest", "generated", "abort_when",
+        "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

@@ -21,6 +21,8 @@ class FunctionDefinition:
     """Whether the last parameter may be repeated."""
     needs: str = ""
     """"world" if it inspects running nodes, so that it cannot be a declaration's default."""
+    fetches: bool = False
+    """Whether it asks the nodes, which takes time."""
     by: bool = False
     """Whether `by FIELD` may follow: count(leaders(store) by term)."""
 
@@ -32,10 +34,11 @@ def _function(
     *,
     variadic: bool = False,
     needs: str = "",
+    fetches: bool = False,
     by: bool = False,
 ) -> FunctionDefinition:
     parameter_types = cast(tuple[TypeName, ...], tuple(parameters.split()))
-    return FunctionDefinition(name, parameter_types, returns, variadic, needs, by)
+    return FunctionDefinition(name, parameter_types, returns, variadic, needs, fetches, by)
 
 
 SCHEMA_FILE = "schema_file"
@@ -77,15 +80,15 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("text", "any", "text"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),
-        _function("ready", "nodes", "bool", needs="world"),
+        _function("ready", "nodes", "bool", needs="world", fetches=True),
         _function("role", "nodes", "text", needs="world"),
         _function("status", "nodes", "any", needs="world"),
         _function("log", "nodes", "text", needs="world"),
         _function("file", "nodes text", "text", needs="world"),
         _function("files", "nodes text", "list", needs="world"),
-        _function("metric", "nodes text", "number", needs="world"),
-        _function("memory", "nodes", "size", needs="world"),
-        _function("open_files", "nodes", "number", needs="world"),
+        _function("metric", "nodes text", "number", needs="world", fetches=True),
+        _function("memory", "nodes", "size", needs="world", fetches=True),
+        _function("open_files", "nodes", "number", needs="world", fetches=True),
         _function("endpoint", "nodes any", "text", needs="world"),
         _function("url", "nodes any", "text", needs="world"),
     )

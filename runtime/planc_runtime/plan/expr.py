@@ -164,8 +164,10 @@ class AsyncExpr(Expr):
             return missing
 
     def value(self, scope: Scope) -> Any:
-        found = scope.readings.get(id(self), Missing(f"{self.describe()} was not read"))
-        if isinstance(found, Missing):
+        if id(self) not in scope.readings:
+            advice = "give it a name with `let` in the scenario first, and run `planc compile`"
+            raise Missing(f"{self.describe()} was not read: {advice}")
+        if isinstance(found := scope.readings[id(self)], Missing):
             raise found
         return found
 

@@ -179,6 +179,9 @@ class Scenario(Protocol):
     def let(self, name: str, value: Any) -> Expr:
         """Name a value."""
 
+    async def fetch(self, name: str, value: Any) -> Expr:
+        """Name a value for which the nodes must be asked, such as a metric."""
+
     async def each(self, values: Any) -> Sequence[Expr]:
         """Evaluate a list now and return its values."""
 

@@ -24,6 +24,8 @@ from planc_vocabulary.operation_semantics import VALUES
 
 _CHALLENGES = 4
 """The answered attempts to acquire a lock after which its holder may release it again."""
+_DIRTY_READS = (3, 5)
+"""Their places in a volley. Its first change may end before the fault, and a later read after."""
 _LATE = 4
 """A write is late once it has taken this many times as long as usual."""
 _RETRY = 1.0
@@ -112,6 +114,28 @@ class SparedCounters(Rule):
 
     def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         return with_key(op, self._first) if op[0].meaning.verb in COUNTS else op
+
+
+class DirtyReads(Rule):
+    """Lets some operations of a volley read what its second one is changing.
+
+    A service may show a change before it is durable, and the fault then takes it back.
+    """
+
+    def __init__(self, faults: FaultReader, substitute: Substitute) -> None:
+        self._faults, self._substitute = faults, substitute
+        self._volley: list[Hashable] = []
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if self._volley and not self._faults().is_imminent:
+            self._volley.clear()
+        return op
+
+    def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        self._volley.append(key_of(op))
+        if len(self._volley) in _DIRTY_READS and (key := self._volley[1]) is not None:
+            return self._substitute("read", key, process)
+        return op
 
 
 class RoundAmounts(Rule):

@@ -20,6 +20,7 @@ from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.fault_rules import (
+    DirtyReads,
     FaultReader,
     FrozenKeys,
     HeldLock,
@@ -218,6 +219,8 @@ class OperationGenerator:
         if faults is None or spec.parts > 1:
             return
         verbs = self._by_verb.keys()
+        if FaultRule.DIRTY_READS in spec.fault_rules and {"read", "write"} <= verbs:
+            yield DirtyReads(faults, self._substitute)
         if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:
             yield LateWrites(clock, reads_again=bool(spec.bursts and spec.bursts.orders_races))
         if FaultRule.FROZEN_KEYS in spec.fault_rules:

@@ -144,6 +144,7 @@ class BurstShape:
 class FaultRule(Enum):
     """See `workloads.fault_rules`."""
 
+    DIRTY_READS = auto()
     FROZEN_KEYS = auto()
     HELD_LOCK = auto()
     LATE_WRITES = auto()

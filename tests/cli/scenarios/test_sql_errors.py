@@ -150,7 +150,7 @@ def test_certificates_and_columns_that_are_not_there(project: Path, planc: Planc
     (project / "plans/secured.py").write_text(SECURED_DRIVER)
     done = planc("run", "--on", "local")
     said = " ".join(done.out.split())
-    assert "inconclusive: `read` of the workload load" in said, done.out + done.err
+    assert "inconclusive: no request of the workload load succeeded" in said, done.out + done.err
     assert "no column 'val'; there is v" in said
     assert "small.plan:22: `connect` of client 'nameless'" in said
     assert "`tls mutual`" in said

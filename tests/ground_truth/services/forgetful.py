@@ -23,6 +23,11 @@ class Forgetful(Service):
         return self.values.get(key)
 
     async def on_write(self, key, value):
+        if self.has("shows_early"):
+            self.values[key] = value
+            await asyncio.sleep(0.02)
+            self.record("put", key, value)
+            return
         self.record("put", key, value)
         self.values[key] = value
         if not (self.has("misses_updates") and 1 < self.elapsed() < 2):

@@ -125,13 +125,14 @@ class SpecBuilder:
             is_ours = launch.cwd and any(map(launch.cwd.is_relative_to, launch.path))
             mounted_paths = [launch.cwd] if launch.cwd and is_ours else []
         elif program is not None:
-            mounted_paths += [*_project(), *_program_directories(program), *launch.programs]
+            mounted_paths += [Path.cwd(), *_program_directories(program), *launch.programs]
         elif launch.entry:
             mounted_paths += host_image_builder.IMPORT_PATH
         found = {
             str(path): host_image_builder.bind_mount(path)
             for path in mounted_paths
-            if path.is_dir()
+            # The container has a root directory of its own.
+            if path.is_dir() and path != path.parent
         }
         mounts = [*(host_image_builder.mounts() if uses_host_files else ()), *found.values()]
         mounts.append(host_image_builder.bind_mount(placement.data, writable=True))
@@ -148,12 +149,6 @@ class SpecBuilder:
             if (file := self._names / name).exists():
                 found.append(host_image_builder.bind_mount(file, target=target))
         return found
-
-
-def _project() -> list[Path]:
-    """Return the working directory of the run, unless it is the root directory."""
-    cwd = Path.cwd()
-    return [] if cwd == Path(cwd.anchor) else [cwd]
 
 
 def _program_directories(program: Path) -> list[Path]:

@@ -30,6 +30,7 @@ _START = (
 _TIMEOUT = 20.0
 _LINUX_CAPABILITIES = ("NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_PTRACE")
 """The Linux capabilities that the server needs in addition to the defaults."""
+_CAP_DAC_READ_SEARCH = 2
 _probed_modes: dict[str, NetworkMode] = {}
 """Cached probe results, by the engine's socket."""
 
@@ -119,8 +120,10 @@ def _start(engine: EngineClient, run_labels: Labels, image: str, names: Path) ->
 
 def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> Any:
     api = engine.client.api
+    # The server starts the commands of a node's user, who may have to traverse a closed directory.
+    passed_on = ["DAC_READ_SEARCH"] if namespaces.has_capability(_CAP_DAC_READ_SEARCH) else []
     settings = api.create_host_config(
-        cap_add=list(_LINUX_CAPABILITIES),
+        cap_add=[*_LINUX_CAPABILITIES, *passed_on],
         # Mount the whole scenario directory, which receives the hosts files and write journals.
         mounts=[
             *host_image_builder.mounts(),

@@ -43,7 +43,10 @@ async def ending_of(
 
     async def settle(ending: ReplyClass) -> None:
         if ending is ReplyClass.CONNECTION_LOST and (
-            mortal or any(each.service.mortal for each in topology.nodes())
+            mortal
+            or any(each.service.mortal for each in topology.nodes())
+            # A fault at a step is recorded only when its injection has ended.
+            or any(each.has_fired for each in faults.armed.all)
         ):
             await evidence.wait_for_exit()
 

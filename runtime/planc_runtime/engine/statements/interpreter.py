@@ -229,6 +229,13 @@ class Interpreter:
         except Missing as missing:
             raise StepFailed(f"{describe(value)} has no value: {missing}") from None
 
+    async def fetch(self, name: str, value: Any) -> Expr:
+        try:
+            found = await evaluate(value, self._context.scope(self._context.rng("let", name)))
+        except Missing as missing:
+            raise StepFailed(f"{describe(value)} has no value: {missing}") from None
+        return NamedValue(found, name)
+
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
         found = await evaluate(values, self._context.scope())

@@ -162,6 +162,7 @@ class StepRunner:
     ) -> None:
         if self._controls.can_skip(expectation):
             return
+        await self._evaluator.log_checks.wait_for_output(expectation)
         statement_text = f"expect {describe(expectation)}"
         statement_text = statement_text if window is None else f"{statement_text} {window}"
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}

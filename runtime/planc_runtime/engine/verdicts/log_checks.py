@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.checkers.log_patterns import Log, no_line_matches
 from planc_runtime.checkers.reached_log_markers import was_reached
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
@@ -17,10 +19,16 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
+from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expectations import NoLogLine, Reached
-from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.expr import subexpressions, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
+
+_OUTPUT_DELAY = 0.25
+"""Seconds by which a line may follow the response: many servers log afterwards, and a container's
+output passes through its engine.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +40,14 @@ class LogChecks:
     context: EvalContext
     phases: RunPhases
     log_timestamps: LogTimestamps
+
+    async def wait_for_output(self, expectation: Any) -> None:
+        """Let the lines that real nodes are writing arrive, if an expectation reads a log."""
+        if not traits_of(self.topology.world.name).simulated and any(
+            isinstance(each, NoLogLine | Reached) or (isinstance(each, Call) and each.name == "log")
+            for each in subexpressions(expectation)
+        ):
+            await asyncio.sleep(_OUTPUT_DELAY)
 
     def no_log_line(self, wanted: NoLogLine, window: Window | None) -> Verdict:
         """Check that none of the selected nodes has logged a matching line."""

@@ -105,9 +105,13 @@ def address_of(buffer: bytearray) -> int:
 
 def has_sys_admin() -> bool:
     """Return whether this process can create namespaces without a user namespace."""
+    return has_capability(_CAP_SYS_ADMIN)
+
+
+def has_capability(number: int) -> bool:
     with open("/proc/self/status") as file:
         effective = next(line.split()[1] for line in file if line.startswith("CapEff"))
-    return bool(int(effective, 16) >> _CAP_SYS_ADMIN & 1)
+    return bool(int(effective, 16) >> number & 1)
 
 
 def _write(path: str, text: str) -> None:
