@@ -12,11 +12,11 @@ import itertools
 from collections import defaultdict, deque
 from dataclasses import dataclass, field
 from statistics import median
-from typing import Literal, NamedTuple
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.workloads.burst_styles import SPREAD, styles_for
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.operation_rules import GeneratedOperation, key_of, with_key
 from planc_runtime.workloads.spec import BurstShape
@@ -32,50 +32,6 @@ _REFUSALS = frozenset(
     {ReplyClass.REJECTED, ReplyClass.ABORTED, ReplyClass.SHED, ReplyClass.DENIED, ReplyClass.ERROR}
 )
 _BUSY = frozenset({429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE"})
-
-
-class _Style(NamedTuple):
-    same_key: bool
-    stagger: float = 0.0
-    """The part of an operation's duration over which the others begin."""
-    reads_lead: bool = False
-    followers: Literal["drawn", "twins", "opposites", "overtaker"] = "drawn"
-    """Twins are of the leader's kind. Opposites read what it changes. An overtaker changes the key
-    of a read, which is the first since an earlier change and so misses a cache.
-    """
-    chasers: tuple[Literal["twin", "read"], ...] = ()
-    """These follow the last change of the burst, each as soon as the one before is answered."""
-    is_session: bool = False
-    """True if one client sends everything, so that nothing overlaps."""
-
-
-_TOGETHER, _SPREAD = _Style(same_key=True), _Style(same_key=False, reads_lead=True)
-_STYLES = (
-    _TOGETHER,
-    _Style(same_key=True, stagger=0.75),
-    _SPREAD,
-    _TOGETHER,
-    _Style(same_key=True, stagger=0.4, reads_lead=True),
-)
-"""Simultaneous writes lose updates. A read within a write sees half of it, a write within a read
-leaves a stale cache, and operations on different keys meet in state that requests share.
-"""
-_CHOSEN_KINDS = (
-    _Style(same_key=False, followers="twins"),
-    _TOGETHER,
-    _Style(same_key=True, stagger=0.85, followers="opposites"),
-)
-"""The mix seldom brings the kinds that these need: two writes in one handler, or reads at each
-stage of a write.
-"""
-_ORDERED = (
-    _Style(same_key=True, stagger=0.1, reads_lead=True, followers="overtaker"),
-    _Style(same_key=True, reads_lead=True, followers="overtaker", chasers=("read",)),
-    _Style(same_key=True, stagger=0.45, reads_lead=True, followers="overtaker"),
-)
-"""An overtaken read may fill a cache with the old value, or share that value with a later read."""
-_SESSION = _Style(same_key=True, chasers=("twin", "read"), is_session=True)
-"""Replication can reorder two quick changes, whose order is known only if they do not overlap."""
 _PATIENCE = 16
 """The most operations that go alone before such a burst. A lopsided mix needs its other bursts."""
 _TIMED = 5
@@ -119,7 +75,7 @@ class Bursts:
         self._open: list[GeneratedOperation] = []
         self._leader = Member(0, 0.0, in_flight=False)
         self._size = self._wait = self._followers = self._owed_alone = self._prepared = 0
-        self._styles = itertools.cycle(_styles(shape, generator))
+        self._styles = itertools.cycle(styles_for(shape, generator))
         self._invalidation: tuple[GeneratedOperation, Member] | None = None
         """The change that prepares the next burst with an overtaker."""
         self._overtaker: GeneratedOperation | None = None
@@ -129,7 +85,7 @@ class Bursts:
         self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
         self.owed_to_volley = 0
         """The number of next operations that belong to a volley. See `workloads.volleys`."""
-        self._style, self._next_style = _SPREAD, next(self._styles)
+        self._style, self._next_style = SPREAD, next(self._styles)
         self.pause = 0.0
         """Seconds after which the next operation of the open burst should follow."""
 
@@ -269,20 +225,3 @@ class Bursts:
         if self._shape.measured:
             self._log.pairs.append((self._leader, member))
         return op, member
-
-
-def _styles(shape: BurstShape, generator: OperationGenerator) -> tuple[_Style, ...]:
-    if not generator.changes_data:
-        return (_SPREAD,)
-    styles = _STYLES + _CHOSEN_KINDS * shape.chooses_kinds
-    if not (shape.orders_races and generator.may_fill_cache):
-        return styles
-    if shape.measured:
-        # The only read of a pair must arrive while the service still works on the change.
-        return tuple(e._replace(stagger=0.3) if e.followers == "opposites" else e for e in styles)
-    styles = tuple(e._replace(chasers=("read",) * (e.followers == "opposites")) for e in styles)
-    if generator.rereads:
-        styles = tuple(
-            e for at in range(0, len(styles), 2) for e in (*styles[at : at + 2], _SESSION)
-        )
-    return styles + _ORDERED
