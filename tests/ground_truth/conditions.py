@@ -89,7 +89,7 @@ def under(family: Family, condition: str) -> Family:
     expectations = {**family.expectations, **_TAILS}
     expectations = {name: texts for name, texts in expectations.items() if name in qualities}
     needs_exposure = condition == "overlap" and family.name in _MEASURED
-    # A ratio to a baseline that is only a lower bound proves nothing in either direction.
+    # A ratio to a baseline that is only a lower bound is inconclusive.
     needs_exposure |= condition == "retry" and family.name == "baseline"
     behaviours = {
         name: Behaviour(breaks, " ".join(expectations), provoked=not needs_exposure)
