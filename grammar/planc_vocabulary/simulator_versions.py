@@ -13,7 +13,7 @@ MEETS_FAULTS = 4
 KEEPS_DAMAGE = 5
 """The first version whose loads keep deleted keys, held locks and missed writes across a fault."""
 ORDERS_RACES = 6
-"""The first version whose loads overtake cache fills, and read at once after a change."""
+"""The first version whose loads overtake cache fills, and meet the work after a response."""
 CURRENT = 6
 VERSIONS = range(FIRST, CURRENT + 1)
 

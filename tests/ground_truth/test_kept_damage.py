@@ -17,6 +17,7 @@ CLIENT = """read(k) GET "/read/{k}" returns json.value
   release(k, owner) POST "/release/{k}" json { owner: owner }"""
 RESTART = "run traffic for 4s { at 2s restart n1 }\n expect history is"
 CRASH = RESTART.replace("restart n1", "crash n1 for 1s")
+DURABLE = "run traffic for 4s { at 2s crash n1 for 1s }\n expect no acknowledged write is lost"
 EACH = "for each acknowledged api.write within 1s"
 AGREES = f"""run traffic for 4s {{ at 900ms skew n1 by 1s for 1200ms }}
   expect call api.cached(k) agrees with call api.read(k) {EACH}"""
@@ -27,6 +28,7 @@ CASES = {
     "replays_twice": (3, "increment 70%, read 30%", f"{RESTART} counter-total"),
     "replays_earlier": (1, "raise_by 70%, read 30%", f"{CRASH} counter-total"),
     "shows_early": (200, "write 60%, read 40%", f"{CRASH} linearizable"),
+    "records_late": (200, "write 60%, read 40%", DURABLE),
     "repeats": (8, "write 60%, read 40%", f"{RESTART} linearizable"),
 }
 

@@ -83,8 +83,8 @@ class Bursts:
         self._chased: Member | None = None
         self._chasers: deque[str] = deque()
         self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
-        self.owed_to_volley = 0
-        """The number of next operations that belong to a volley. See `workloads.volleys`."""
+        self.owed_to_volley: deque[bool] = deque()
+        """For each next operation of a volley, whether it is sent ahead. See `volleys`."""
         self._style, self._next_style = SPREAD, next(self._styles)
         self.pause = 0.0
         """Seconds after which the next operation of the open burst should follow."""
@@ -124,8 +124,7 @@ class Bursts:
     def next(self, process: int, now: float) -> tuple[GeneratedOperation, Member | None]:
         """Return the next operation of a process, and its record if it belongs to a burst."""
         if self.owed_to_volley:
-            self.owed_to_volley -= 1
-            return self._generator.to_interrupt(process), None
+            return self._generator.for_volley(process, ahead=self.owed_to_volley.popleft()), None
         if self.may_chase:
             twin, self._chased = self._chasers.popleft() == "twin", Member(process, now)
             op = self._generator.rival(self._open[0], process, twin=twin, opposite=not twin)

@@ -286,11 +286,12 @@ class OpenLoop:
         send_one = partial(self._add_one, bursts)
         spares = FaultRule.SPARED_COUNTERS in self._run.spec.fault_rules
         duration = partial(bursts.volley_duration, _UNFINISHED if spares else 1.0)
-        return volleys.sent_by(VolleySource(self._clients, duration, send_one))
+        send_ahead = partial(send_one, ahead=True) if self._run.spec.sends_ahead else None
+        return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead))
 
-    def _add_one(self, bursts: Bursts) -> None:
+    def _add_one(self, bursts: Bursts, *, ahead: bool = False) -> None:
         if self._idle and not self._due and not self._stopped:
-            bursts.owed_to_volley += 1
+            bursts.owed_to_volley.append(ahead)
             self._added += 1
             self._run.load.offered += 1
             self._due.append(self._run.clock())

@@ -146,10 +146,12 @@ class OperationGenerator:
         reads_key = kind.meaning.verb == "read" and kind.meaning.key is not None
         return with_key(op, self._unread.pop()) if reads_key and self._unread else op
 
-    def to_interrupt(self, process: int) -> GeneratedOperation:
-        """Return an operation of an `interruptible` kind."""
+    def for_volley(self, process: int, *, ahead: bool) -> GeneratedOperation:
+        """Return an operation of an `interruptible` kind. One that is `ahead` should end."""
         kind = self._rng.choice(self.interruptible)
         op = kind, kind.arguments(process)
+        if ahead:
+            return self._adjusted(op, process)
         for rule in self._rules:
             op = rule.adjust_volley(op, process)
         return op

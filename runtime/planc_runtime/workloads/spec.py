@@ -190,6 +190,8 @@ class LoadSpec:
     """True if the workload has subscribers, whose checkers need the role of every argument."""
     bursts: BurstShape | None = None
     fault_rules: frozenset[FaultRule] = frozenset()
+    sends_ahead: bool = False
+    """True if some operations of a volley are answered just before the fault."""
     rereads: bool = False
     """True if a client's reads prefer the key that it has just used."""
 

@@ -14,6 +14,10 @@ from dataclasses import dataclass, field
 _SIZE = 8
 _LONGEST_LEAD = 0.25
 """Seconds before a fault at which a volley may begin."""
+_HEAD_STARTS = (4.0, 2.2, 1.6, 1.25)
+"""The leads of the operations that are answered in time, in usual durations. The fault then meets
+the work that follows a response, such as a job or a relay, at several stages too.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +28,8 @@ class VolleySource:
     duration: Callable[[], float]
     """Returns the usual seconds of the operations that it would send, or 0 if none is known."""
     send_one: Callable[[], None]
+    send_ahead: Callable[[], None] | None = None
+    """Sends an operation that should end before the fault."""
 
 
 @dataclass(slots=True)
@@ -52,6 +58,9 @@ class Volleys:
             lead, size = min(source.duration(), due - loop.time()), min(source.clients, _SIZE)
             times = [due - lead * (place + 0.5) / size for place in range(size if lead > 0 else 0)]
             timers += [loop.call_at(each, source.send_one) for each in times]
+            if source.send_ahead is not None and lead > 0:
+                ahead = [at for each in _HEAD_STARTS if (at := due - lead * each) >= loop.time()]
+                timers += [loop.call_at(each, source.send_ahead) for each in ahead]
         self.imminent += 1
         try:
             await asyncio.sleep(max(0.0, due - loop.time()))

@@ -23,6 +23,11 @@ class Forgetful(Service):
         return self.values.get(key)
 
     async def on_write(self, key, value):
+        if self.has("records_late"):
+            self.values[key] = value
+            asyncio.get_running_loop().call_later(0.008, self.record, "put", key, value)
+            await asyncio.sleep(0.002)
+            return
         if self.has("shows_early"):
             self.values[key] = value
             await asyncio.sleep(0.02)

@@ -13,7 +13,12 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.burst_policy import burst_shape, rereads, seeks_conditions
+from planc_runtime.engine.loads.burst_policy import (
+    burst_shape,
+    orders_races,
+    rereads,
+    seeks_conditions,
+)
 from planc_runtime.engine.loads.delivery_limit import delivery_limit
 from planc_runtime.engine.loads.fault_rule_policy import fault_rules, fault_state
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
@@ -125,7 +130,9 @@ class LoadRunner:
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
         spec = replace(spec, bursts=burst_shape(self.config, workload, spec, seconds))
         spec = replace(spec, fault_rules=fault_rules(self.config, spec))
-        spec = replace(spec, rereads=rereads(self.config, spec))
+        spec = replace(
+            spec, rereads=rereads(self.config, spec), sends_ahead=orders_races(self.config)
+        )
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
