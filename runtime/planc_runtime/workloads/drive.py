@@ -286,7 +286,9 @@ class OpenLoop:
         send_one = partial(self._add_one, bursts)
         spares = FaultRule.SPARED_COUNTERS in self._run.spec.fault_rules
         duration = partial(bursts.volley_duration, _UNFINISHED if spares else 1.0)
-        send_ahead = partial(send_one, ahead=True) if self._run.spec.sends_ahead else None
+        # One that is slower than usual would leave a spared counter with an unknown outcome.
+        is_sent_ahead = self._run.spec.sends_ahead and not spares
+        send_ahead = partial(send_one, ahead=True) if is_sent_ahead else None
         return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead))
 
     def _add_one(self, bursts: Bursts, *, ahead: bool = False) -> None:
