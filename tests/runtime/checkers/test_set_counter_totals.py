@@ -67,7 +67,7 @@ def test_a_set_without_a_name() -> None:
     assert run_check("set-total", *adds, final([0, 1])).result is Result.FAILED
 
 
-def test_a_counter_lies_between_what_must_and_what_may_be_counted() -> None:
+def test_a_counter_has_what_must_be_counted_and_some_of_what_may() -> None:
     operations = (
         op(1, "increment", "c", 2, at=(0, 1)),
         unknown(2, "increment", "c", 5, at=0),
@@ -79,8 +79,9 @@ def test_a_counter_lies_between_what_must_and_what_may_be_counted() -> None:
             "counter-total", *operations, op(4, "read", "c", at=(at, at + 1), value=value)
         )
 
-    assert [n for n in range(-3, 12) if read(n).result is Result.PASSED] == list(range(1, 8))
-    assert [n for n in range(-3, 12) if read(n, 9).result is Result.PASSED] == list(range(1, 7))
+    assert [n for n in range(-3, 12) if read(n).result is Result.PASSED] == [1, 2, 6, 7]
+    assert [n for n in range(-3, 12) if read(n, 9).result is Result.PASSED] == [1, 6]
+    assert read(4).measured.startswith("a read returned 4, which no choice among")
     verdict = read(9)
     assert verdict.measured == "a read returned 9, but between 1 and 7 was possible"
     assert verdict.evidence[1:] == [

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 import textwrap
 from collections.abc import Awaitable, Callable
 from pathlib import Path
@@ -49,6 +50,8 @@ class Stage:
     def program(self, name: str, source: str) -> str:
         """Write a module; returns the entry that runs its main."""
         (self.programs / f"{name}.py").write_text(textwrap.dedent(source))
+        # The importer misses a new file if the time of its folder has not ticked since it looked.
+        sys.path_importer_cache.pop(str(self.programs), None)
         return f"{name}:main"
 
     def run(
