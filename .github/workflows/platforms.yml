@@ -1,4 +1,4 @@
-# Runs on real macOS and Windows what `.ci/nightly platforms` runs under emulation.
+# Runs on real macOS and Windows what `.ci/nightly macos windows` runs under emulation.
 name: platforms
 on:
   push:

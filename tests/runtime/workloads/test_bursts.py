@@ -7,9 +7,11 @@ from types import SimpleNamespace
 import pytest
 
 from planc_runtime.engine.state.burst_correction import without_contention
+from planc_runtime.engine.state.fault_periods import Period
 from planc_runtime.engine.verdicts.overlaps import count_overlaps
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, Ramp
@@ -94,3 +96,15 @@ def test_a_refusal_that_single_requests_get_too_counts_in_any_words(single, is_s
     pair = Member(0, 1.0), Member(1, 1.0, refused=True)
 
     assert without_contention(history, [pair], [], [0.0])[1].served is is_served
+
+
+@pytest.mark.parametrize(("healed", "is_served"), [(1.5, False), (3.0, True)])
+def test_a_refusal_counts_if_the_other_request_outlasted_the_fault(healed, is_served):
+    slow = Operation(0, 0, "write", ("k", 0), 1.0, 1.0, 2.0, Outcome.OK)
+    refused = Operation(1, 1, "write", ("k", 1), 1.0, 1.0, 1.1, Outcome.FAIL)
+    refused.error, refused.error_class = "503", ReplyClass.ERROR
+    pair, faults = (Member(0, 1.0), Member(1, 1.0, refused=True)), [Period(0.5, healed + SETTLE)]
+
+    assert (
+        without_contention(History([slow, refused]), [pair], faults, [0.0])[1].served is is_served
+    )

@@ -10,6 +10,7 @@ from planc_runtime.engine.state.fault_periods import Period, overlaps_any
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads.bursts import Member
@@ -47,14 +48,21 @@ def without_contention(
         winner, loser = sorted(both, key=lambda o: (not o.succeeded, o.completed or 0.0))
         if not winner.succeeded:
             continue
-        # An error that single requests get as well is not caused by the burst.
-        is_ordinary = refusal(loser) in ordinary_errors
+        # An error that single requests get as well is not caused by the burst. Nor is one of an
+        # outage that the other request outlasted or came before.
+        is_ordinary = refusal(loser) in ordinary_errors or _met_edge(loser, winner, faults)
         if loser.succeeded:
             corrected[id(loser)] = _without_wait(loser, winner)
         elif not is_ordinary and _lost_to(winner, loser, members[loser.process, loser.invoked]):
             served = replace(loser, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ACCEPTED)
             corrected[id(loser)] = _without_wait(served, winner)
     return History([corrected.get(id(o), o) for o in history])
+
+
+def _met_edge(a: Operation, b: Operation, faults: Sequence[Period]) -> bool:
+    """Return whether a fault began or ended while one of two operations was in flight."""
+    began, ended = min(a.invoked, b.invoked), max(a.completed or 0.0, b.completed or 0.0)
+    return any(began < edge < ended for each in faults for edge in (each.start, each.end - SETTLE))
 
 
 def _lost_to(winner: Operation, loser: Operation, member: Member) -> bool:
