@@ -39,6 +39,10 @@ which would otherwise flood the history.
 """
 _UNFINISHED = 0.7
 """The part of an operation's usual duration in which it seldom ends."""
+_AHEAD, _AHEAD_SHARE = 4, 0.1
+"""A load may send this many operations ahead of faults, and this share of its own. Frequent faults
+would otherwise multiply a slow load, and leave a backlog that the plan does not wait for.
+"""
 
 
 async def drive(
@@ -201,6 +205,7 @@ class OpenLoop:
         """The operations that were sent early and are not yet due, and the number of all."""
         self._added = 0
         """The operations of volleys, which are outside the schedule."""
+        self._ahead = 0
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
@@ -288,8 +293,14 @@ class OpenLoop:
         duration = partial(bursts.volley_duration, _UNFINISHED if spares else 1.0)
         # One that is slower than usual would leave a spared counter with an unknown outcome.
         is_sent_ahead = self._run.spec.sends_ahead and not spares
-        send_ahead = partial(send_one, ahead=True) if is_sent_ahead else None
+        send_ahead = partial(self._add_ahead, bursts) if is_sent_ahead else None
         return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead))
+
+    def _add_ahead(self, bursts: Bursts) -> None:
+        scheduled = self._run.load.offered - self._added
+        if self._ahead < _AHEAD + _AHEAD_SHARE * scheduled:
+            self._ahead += 1
+            self._add_one(bursts, ahead=True)
 
     def _add_one(self, bursts: Bursts, *, ahead: bool = False) -> None:
         if self._idle and not self._due and not self._stopped:
