@@ -100,8 +100,8 @@ async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
         # > at 3s start broker
         run.at(3.0, planc.start(planc.node(jobs, "broker")))
 
-    # > wait 35s
-    await s.wait(35.0)
+    # > wait 15s
+    await s.wait(15.0)
 
     # > expect history is at-least-once
     await s.expect(planc.history().is_("at-least-once"))

@@ -39,10 +39,6 @@ which would otherwise flood the history.
 """
 _UNFINISHED = 0.7
 """The part of an operation's usual duration in which it seldom ends."""
-_AHEAD, _AHEAD_SHARE = 4, 0.1
-"""A load may send this many operations ahead of faults, and this share of its own. Frequent faults
-would otherwise multiply a slow load, and leave a backlog that the plan does not wait for.
-"""
 
 
 async def drive(
@@ -85,7 +81,7 @@ async def drive(
         try:
             if isinstance(scheduler, OpenLoop) and spec.rate is not None:
                 pace = scheduler.pace(spec.rate, began, seconds)
-                with scheduler.sending(volleys):
+                with scheduler.sending(volleys, min(spec.rate.start, spec.rate.end)):
                     await (pace if until is None else _run_until(until, pace))
             await done
         finally:
@@ -205,7 +201,6 @@ class OpenLoop:
         """The operations that were sent early and are not yet due, and the number of all."""
         self._added = 0
         """The operations of volleys, which are outside the schedule."""
-        self._ahead = 0
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
@@ -283,7 +278,7 @@ class OpenLoop:
         self._idle[place].wake()
         del self._idle[place]
 
-    def sending(self, volleys: Volleys | None) -> AbstractContextManager[None]:
+    def sending(self, volleys: Volleys | None, rate: float) -> AbstractContextManager[None]:
         """Send volleys in this context, unless the plan fixes the number of operations."""
         bursts = self._run.bursts
         if volleys is None or bursts is None or self._run.spec.limit is not None:
@@ -293,14 +288,8 @@ class OpenLoop:
         duration = partial(bursts.volley_duration, _UNFINISHED if spares else 1.0)
         # One that is slower than usual would leave a spared counter with an unknown outcome.
         is_sent_ahead = self._run.spec.sends_ahead and not spares
-        send_ahead = partial(self._add_ahead, bursts) if is_sent_ahead else None
-        return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead))
-
-    def _add_ahead(self, bursts: Bursts) -> None:
-        scheduled = self._run.load.offered - self._added
-        if self._ahead < _AHEAD + _AHEAD_SHARE * scheduled:
-            self._ahead += 1
-            self._add_one(bursts, ahead=True)
+        send_ahead = partial(send_one, ahead=True) if is_sent_ahead else None
+        return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead, rate))
 
     def _add_one(self, bursts: Bursts, *, ahead: bool = False) -> None:
         if self._idle and not self._due and not self._stopped:

@@ -14,9 +14,13 @@ from dataclasses import dataclass, field
 _SIZE = 8
 _LONGEST_LEAD = 0.25
 """Seconds before a fault at which a volley may begin."""
-_HEAD_STARTS = (4.0, 2.2, 1.6, 1.25)
+_HEAD_STARTS = (1.6, 2.2, 1.25, 4.0)
 """The leads of the operations that are answered in time, in usual durations. The fault then meets
 the work that follows a response, such as a job or a relay, at several stages too.
+"""
+_AHEAD = 0.1
+"""The seconds of its load that they may amount to. More would leave a backlog that the plan does
+not wait for.
 """
 
 
@@ -30,6 +34,8 @@ class VolleySource:
     send_one: Callable[[], None]
     send_ahead: Callable[[], None] | None = None
     """Sends an operation that should end before the fault."""
+    rate: float = 0.0
+    """Its operations per second."""
 
 
 @dataclass(slots=True)
@@ -59,7 +65,8 @@ class Volleys:
             times = [due - lead * (place + 0.5) / size for place in range(size if lead > 0 else 0)]
             timers += [loop.call_at(each, source.send_one) for each in times]
             if source.send_ahead is not None and lead > 0:
-                ahead = [at for each in _HEAD_STARTS if (at := due - lead * each) >= loop.time()]
+                starts = _HEAD_STARTS[: int(source.rate * _AHEAD)]
+                ahead = [at for each in starts if (at := due - lead * each) >= loop.time()]
                 timers += [loop.call_at(each, source.send_ahead) for each in ahead]
         self.imminent += 1
         try:
