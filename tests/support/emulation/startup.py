@@ -210,6 +210,8 @@ def _disguise(module, missing, replaced=None):
 
     originals = {name: vars(module)[name] for name in replaced or ()}
     names = {name: attribute(name) for name in (*missing, *originals)}
+    # The import system creates each new module with `type(sys)`.
+    names["__new__"] = lambda _, *arguments: types.ModuleType(*arguments)
     module.__class__ = type("module", (types.ModuleType,), names)
 
 
