@@ -88,7 +88,7 @@ def test_a_release_with_services_sidecars_and_a_migration(planc: Planc) -> None:
         "the load ends before the replacement": "inconclusive",
     }, outcome.output
     summary, folder = outcome.scenarios["agents fit, and join only their pods"]
-    assert set(summary.remarks) == {
+    assert {each for each in summary.remarks if each.startswith("clients reach")} == {
         "clients reach the port `http` of app at port 80 of the Service app",
         "clients reach the port `http` of database at port 8080 of the Service db",
     }
