@@ -226,9 +226,9 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
 def test_faults_are_injected_into_real_nodes_like_simulated_ones(project: Any) -> None:
     path = project.scenario(
         """
-        async with s.run(steady, seconds=4.0) as run:
-            run.at(0.5, planc.crash(planc.leader(store), seconds=0.5))
-            run.at(2.0, planc.pause(planc.node(store, "n2"), seconds=0.5))
+        async with s.run(steady, seconds=5.5) as run:
+            run.at(2.0, planc.crash(planc.leader(store), seconds=0.5))
+            run.at(3.5, planc.pause(planc.node(store, "n2"), seconds=0.5))
         await s.eventually(planc.count(planc.running(store)) == 3, within=5.0)
         await s.expect(planc.history().is_("linearizable"))
         await s.expect(planc.no_acknowledged_write_is_lost())

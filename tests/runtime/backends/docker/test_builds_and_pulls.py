@@ -78,8 +78,14 @@ class Project:
         return asyncio.run(main())
 
     def output(self, image: Image, command: str) -> str:
-        options = {"entrypoint": "sh", "network_mode": "none", "remove": True}
-        return self.engine.client.containers.run(image.id, ["-c", command], **options).decode()
+        options = {"entrypoint": "sh", "network_mode": "none", "detach": True}
+        container = self.engine.client.containers.run(image.id, ["-c", command], **options)
+        try:
+            # A log that is followed while the container exits can lack its last line.
+            assert container.wait()["StatusCode"] == 0
+            return container.logs(stderr=False).decode()
+        finally:
+            container.remove(force=True)
 
     def tags(self) -> list[str]:
         tags = (tag for image in self.engine.client.api.images() for tag in image["RepoTags"] or ())
