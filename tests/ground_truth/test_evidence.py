@@ -1,10 +1,12 @@
 """Evidence must span the fault: shapes of plans that the grid of families does not have."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.history import History
+from planc_runtime.checkers.durability_coverage_check import Evidence
+from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.recheck import main as recheck
 
 from .families.plans import REGISTER, plan
@@ -193,3 +195,14 @@ def test_a_lease_that_the_server_sets_can_be_stated(project):
         assert "`lease for 10s`" in verdict.evidence[-1]
     assert [each.result.value for each in verdicts("lease for 300ms")] == ["passed"] * 2
     assert [each.result.value for each in verdicts("lease for 1s")] == ["failed"] * 2
+
+
+def test_a_value_that_only_begins_like_an_old_one_is_no_survivor():
+    def done(index, name, args, invoked, completed, value=None):
+        return Operation(index, index, name, args, invoked, invoked, completed, Outcome.OK, value)
+
+    old, new = done(0, "write", ("k", "13"), 0, 1), done(2, "write", ("k", "130"), 5.1, 6)
+    history = History([old, done(1, "read", ("k",), 5, 7, "130"), new])
+    crash = SimpleNamespace(start=2, end=3, restarts=True)
+
+    assert not Evidence([history]).spans(crash)

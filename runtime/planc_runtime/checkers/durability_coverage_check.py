@@ -152,6 +152,7 @@ def stored(operation: Operation) -> tuple[Hashable, ...]:
 def _witnesses(operations: Sequence[Operation]) -> Iterator[_Witness]:
     """Yield for each observation of one object when its oldest data was acknowledged."""
     since: dict[Hashable, float] = {}
+    grows = any(each.f in ("append", "add") for each in operations)
     for operation in operations:
         if operation.f in _STORES and operation.args and not changed_nothing(operation):
             # A value that is written again proves only that its last write survived.
@@ -165,13 +166,15 @@ def _witnesses(operations: Sequence[Operation]) -> Iterator[_Witness]:
                 since[value] = written
         elif operation.outcome is Outcome.OK:
             oldest = min(
-                (since.get(each, inf) for each in _observed(operation, since)), default=inf
+                (since.get(each, inf) for each in _observed(operation, since, grows)), default=inf
             )
             if oldest < inf:
                 yield _Witness(oldest, operation.invoked, operation.f in _TAKES)
 
 
-def _observed(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hashable]:
+def _observed(
+    operation: Operation, known: dict[Hashable, float], grows: bool
+) -> Iterable[Hashable]:
     if operation.f in _TAKES:
         return delivered_messages(operation)
     found = canonical(operation.value)
@@ -184,7 +187,9 @@ def _observed(operation: Operation, known: dict[Hashable, float]) -> Iterable[Ha
     if isinstance(found, str):
         # A string that is appended to starts with its oldest piece.
         return [
-            each for each in list(known)[:8] if isinstance(each, str) and found.startswith(each)
+            each
+            for each in list(known)[:8]
+            if grows and isinstance(each, str) and found.startswith(each)
         ]
     return elements(found)
 

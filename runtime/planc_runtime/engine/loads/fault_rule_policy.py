@@ -21,8 +21,9 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
     # Otherwise the plan may rely on the keys that the load chooses.
     may_move = spec.bursts is not None and spec.bursts.same_key
     may_move &= spec.keys.distribution not in IN_TURN and spec.limit is None
+    restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
     needed = {
-        FaultRule.DIRTY_READS: orders_races(config) and "linearizable" in expected,
+        FaultRule.DIRTY_READS: orders_races(config) and restarts and "linearizable" in expected,
         FaultRule.FROZEN_KEYS: may_move and "agrees" in names_in(body),
         FaultRule.HELD_LOCK: not expected.isdisjoint({"mutually-exclusive", "linearizable"}),
         FaultRule.LATE_WRITES: may_move and "linearizable" in expected,
