@@ -93,14 +93,10 @@ class ScenarioBodyWriter:
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
             code, prefix = in_scenario(self.exprs, node.call), "await "
-        elif any(map(_fetches, m.walk(node.value))):
-            code, prefix = (
-                call("s.fetch", Constant(node.name), self.exprs.maybe(node.value)),
-                "await ",
-            )
         else:
-            value = self.exprs.maybe(node.value)
-            code, prefix = call("s.let", Constant(node.name), value), ""
+            is_fetched = any(map(_fetches, m.walk(node.value)))
+            method, prefix = ("s.fetch", "await ") if is_fetched else ("s.let", "")
+            code = call(method, Constant(node.name), self.exprs.maybe(node.value))
         name = self.local.bind(node.name, identifier(node.name))
         self.write(code, depth, node, before=f"{name} = {prefix}")
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
+from functools import cached_property
 from itertools import accumulate
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -25,7 +26,11 @@ class CounterBounds:
         changes = [(operation, _amount(operation)) for operation in operations]
         self._invoked = _Sums((invocation(o), amount) for o, amount in changes)
         self._ended = _Sums((completion(o), amount) for o, amount in changes)
-        self._by_size = _by_size(changes)
+        self._changes = changes
+
+    @cached_property
+    def _by_size(self) -> dict[int, tuple[list[Moment], list[Moment]]]:
+        return _moments_by_size(self._changes)
 
     def least(self, read: Operation) -> float:
         """Return the lower bound: of the concurrent and indeterminate changes, only decrements
@@ -41,9 +46,11 @@ class CounterBounds:
 
         It is true if the amounts are too many or too large to tell quickly.
         """
+        if not self._by_size:
+            return True
         # The changes that are left out add up to the rest.
         target = min(excess, self.most(read) - self.least(read) - excess)
-        if not self._by_size or not 0 < target <= _LARGEST_SUM:
+        if not 0 < target <= _LARGEST_SUM:
             return True
         sums, mask = 1, (2 << int(target)) - 1
         for size, (invoked, ended) in self._by_size.items():
@@ -88,7 +95,7 @@ class _Sums:
         return self._losses[bisect_left(self._moments, before)]
 
 
-def _by_size(
+def _moments_by_size(
     changes: Sequence[tuple[Operation, float]],
 ) -> dict[int, tuple[list[Moment], list[Moment]]]:
     """Return the sorted invocations and completions by amount, if only some sums are possible."""

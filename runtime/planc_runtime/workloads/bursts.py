@@ -33,7 +33,7 @@ _REFUSALS = frozenset(
 )
 _BUSY = frozenset({429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE"})
 _PATIENCE = 16
-"""The most operations that go alone before such a burst. A lopsided mix needs its other bursts."""
+"""The most operations that go alone before an overtaker. A lopsided mix needs its other bursts."""
 _TIMED = 5
 """The number of recent leaders of a kind from which its usual duration is taken."""
 
