@@ -14,7 +14,9 @@ KEEPS_DAMAGE = 5
 """The first version whose loads keep deleted keys, held locks and missed writes across a fault."""
 ORDERS_RACES = 6
 """The first version whose loads overtake cache fills, and meet the work after a response."""
-CURRENT = 6
+READS_FIRST = 7
+"""The first version whose loads meet partitions and pauses, and read first after a fault."""
+CURRENT = 7
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

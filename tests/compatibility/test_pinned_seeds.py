@@ -54,7 +54,12 @@ def test_a_stored_module_with_a_seed_has_the_recorded_history(tmp_path, monkeypa
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
 @pytest.mark.parametrize(
     ("version", "recorded"),
-    [(3, "200 12b75eccc9c52e18"), (4, "206 542d0b67722075fa"), (5, "206 e6f3a3b7f1e568f3")],
+    [
+        (3, "200 12b75eccc9c52e18"),
+        (4, "206 542d0b67722075fa"),
+        (5, "206 e6f3a3b7f1e568f3"),
+        (6, "210 8f7e1382c78663dc"),
+    ],
 )
 def test_an_earlier_simulator_keeps_its_bursts(tmp_path, version, recorded):
     client = """read(k) GET "/load/{k}" returns json.value
@@ -105,12 +110,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 6),
-        ("", "", {"seed": 7}, 6),
+        ("", "", {}, 7),
+        ("", "", {"seed": 7}, 7),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 6),
+        ("", "seed 7", {"seed": 8}, 7),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),

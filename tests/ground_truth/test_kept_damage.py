@@ -21,7 +21,10 @@ DURABLE = "run traffic for 4s { at 2s crash n1 for 1s }\n expect no acknowledged
 EACH = "for each acknowledged api.write within 1s"
 AGREES = f"""run traffic for 4s {{ at 900ms skew n1 by 1s for 1200ms }}
   expect call api.cached(k) agrees with call api.read(k) {EACH}"""
+PAUSE = RESTART.replace("at 2s restart n1", "at 2010ms pause n1 for 600ms")
 CASES = {
+    "drops_last": (4, "write 90%, read 10%", f"{CRASH} linearizable"),
+    "trusts_lease": (200, "write 60%, read 40%", f"{PAUSE} linearizable"),
     "revives": (1, "write 85%, read 5%, delete 10%", f"{RESTART} linearizable"),
     "frees_locks": (1, "acquire 50%, release 50%", f"{RESTART} mutually-exclusive"),
     "misses_updates": (4, "write 50%, read 50%", AGREES),

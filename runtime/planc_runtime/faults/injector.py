@@ -66,12 +66,15 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
-from planc_vocabulary.faults import FAULTS, INTERRUPTING
+from planc_vocabulary.faults import FAULTS
 
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
 
 _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
 """True once `repeat every` has finished a round. Its last round is always cut off by the block."""
+
+Approach = Callable[[float, set[str]], Awaitable[None]]
+"""Waits some seconds for a fault of one of some kinds."""
 
 
 class FaultInjector:
@@ -95,7 +98,7 @@ class FaultInjector:
         spawn: Spawn | None = None,
         until: float = math.inf,
         before_fault: Callable[[], Awaitable[None]] | None = None,
-        approach: Callable[[float], Awaitable[None]] = asyncio.sleep,
+        approach: Approach | None = None,
     ):
         self._approach = approach
         self._before_fault = before_fault
@@ -130,7 +133,10 @@ class FaultInjector:
 
     async def wait_before(self, actions: Sequence[Action], seconds: float) -> None:
         """Wait until some actions are due. The load may prepare to be interrupted by the first."""
-        await (self._approach if _interrupts(actions) else asyncio.sleep)(seconds)
+        if self._approach is None:
+            await asyncio.sleep(seconds)
+        else:
+            await self._approach(seconds, _first_faults(actions))
 
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
@@ -477,19 +483,19 @@ def is_triggered(action: Action) -> bool:
     return isinstance(action, Fault) and action.trigger is not None
 
 
-def _interrupts(actions: Sequence[Action]) -> bool:
-    """Return whether actions may begin with a fault that ends the operations in flight."""
+def _first_faults(actions: Sequence[Action]) -> set[str]:
+    """Return the kinds of the faults with which some actions may begin."""
     match next(iter(actions), None):
         case Fault(kind=kind, trigger=None):
-            return kind in INTERRUPTING
+            return {kind}
         case Sequence_(actions=inner) | Repeat(actions=inner) | RepeatEvery(actions=inner):
-            return _interrupts(inner)
+            return _first_faults(inner)
         case Together(actions=inner):
-            return any(_interrupts([each]) for each in inner)
+            return {kind for each in inner for kind in _first_faults([each])}
         case Pick(choices=choices):
-            return any(_interrupts(each.actions) for each in choices)
+            return {kind for each in choices for kind in _first_faults(each.actions)}
         case _:
-            return False
+            return set()
 
 
 def _is_rolling(fault: Fault) -> bool:

@@ -26,7 +26,7 @@ _CHALLENGES = 4
 """The answered attempts to acquire a lock after which its holder may release it again."""
 _DIRTY_READS = (3, 5)
 """Their places in a volley. Its first change may end before the fault, and a later read after."""
-_ANSWERS = SERVED | {ReplyClass.NOT_FOUND}
+ANSWERS = SERVED | {ReplyClass.NOT_FOUND}
 _LATE = 4
 """A write is late once it has taken this many times as long as usual."""
 _RETRY = 1.0
@@ -39,9 +39,14 @@ class FaultState(NamedTuple):
     """The faults of a scenario at one moment."""
 
     is_imminent: bool
-    is_active: bool
+    begun: int
+    ended: int
     restart_edges: int
     """The number of times that a restart has begun or ended."""
+
+    @property
+    def is_active(self) -> bool:
+        return self.begun > self.ended
 
 
 FaultReader = Callable[[], FaultState]
@@ -61,7 +66,7 @@ class FrozenKeys(Rule):
         self._open_key: Hashable = None
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        if not _stores(op):
+        if not stores(op):
             return op
         if self._changed and not self._faults().is_active:
             room = min(self._per_fault, self._most - len(self._frozen))
@@ -73,7 +78,7 @@ class FrozenKeys(Rule):
         return op
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
-        if reply.succeeded and _stores(op) and self._faults().is_active:
+        if reply.succeeded and stores(op) and self._faults().is_active:
             self._changed[key_of(op)] = None
 
 
@@ -154,7 +159,7 @@ class DirtyReads(Rule):
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         if process == self._reader:
-            is_seen = key_of(op) == self._shown and reply.reply_class in _ANSWERS
+            is_seen = key_of(op) == self._shown and reply.reply_class in ANSWERS
             self._shown, self._reader = None if is_seen else self._shown, None
 
 
@@ -240,7 +245,8 @@ def _with_amount(op: GeneratedOperation, chosen: Callable[[int], int]) -> Genera
     return kind, tuple(chosen(arg) if role == "amount" else arg for role, arg in pairs)
 
 
-def _stores(op: GeneratedOperation) -> bool:
+def stores(op: GeneratedOperation) -> bool:
+    """Return whether an operation stores or deletes the value of a key."""
     meaning = op[0].meaning
     changes = meaning.verb == "delete" or not VALUES.isdisjoint(meaning.roles)
     return changes and meaning.key is not None

@@ -340,7 +340,8 @@ class Client:
             if self._member is not None:
                 self._member.ended(_OK, now)
             if self._needs_replies:
-                self._run.arguments.ended(self._op, self._process, Reply(Outcome.OK, value))
+                reply = Reply(Outcome.OK, value, node=node)
+                self._run.arguments.ended(self._op, self._process, reply)
             self._scheduler.idle(self, now)
             if (bursts := self._run.bursts) is not None and bursts.may_chase:
                 self._hurry(bursts)

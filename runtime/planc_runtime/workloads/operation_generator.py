@@ -48,6 +48,7 @@ from planc_runtime.workloads.spec import (
     OperationShape,
     ValueShape,
 )
+from planc_runtime.workloads.unread_change_rule import UnreadChanges
 from planc_runtime.workloads.value_pool import ValuePool
 from planc_runtime.workloads.visible_delete_rule import VisibleDeletes
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
@@ -221,6 +222,9 @@ class OperationGenerator:
         if faults is None or spec.parts > 1:
             return
         verbs = self._by_verb.keys()
+        reads_keys = "read" in verbs and self._by_verb["read"].meaning.key is not None
+        if FaultRule.UNREAD_CHANGES in spec.fault_rules and reads_keys and "write" in verbs:
+            yield UnreadChanges(faults, self._substitute)
         if FaultRule.DIRTY_READS in spec.fault_rules and {"read", "write"} <= verbs:
             yield DirtyReads(faults, self._substitute)
         if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:

@@ -150,6 +150,7 @@ class FaultRule(Enum):
     LATE_WRITES = auto()
     ROUND_AMOUNTS = auto()
     SPARED_COUNTERS = auto()
+    UNREAD_CHANGES = auto()
 
 
 Grants = dict[Hashable, deque[Any]]

@@ -42,6 +42,8 @@ class VolleySource:
 class Volleys:
     """The running loads of a scenario, as its faults see them."""
 
+    kinds: frozenset[str]
+    """The kinds of faults before which a volley is sent."""
     _sources: list[VolleySource] = field(default_factory=list)
     imminent: int = 0
     """The number of faults that are about to come."""
@@ -54,8 +56,11 @@ class Volleys:
         finally:
             self._sources.remove(source)
 
-    async def approach(self, seconds: float) -> None:
+    async def approach(self, seconds: float, kinds: set[str]) -> None:
         """Wait for a fault's time, at which each operation of a volley is at another stage."""
+        if self.kinds.isdisjoint(kinds):
+            await asyncio.sleep(seconds)
+            return
         loop = asyncio.get_running_loop()
         due = loop.time() + seconds
         await asyncio.sleep(max(0.0, seconds - _LONGEST_LEAD))

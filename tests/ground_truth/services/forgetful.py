@@ -10,6 +10,7 @@ class Forgetful(Service):
         super().__init__(node)
         self.values, self.cache = {}, {}
         entries = self.recorded()
+        entries = entries[:-1] if self.has("drops_last") else entries
         again = entries[-1:] * self.has("replays_twice") + entries[:1] * self.has("replays_earlier")
         for verb, key, value in entries + again:
             if verb == "count":
@@ -28,6 +29,11 @@ class Forgetful(Service):
             asyncio.get_running_loop().call_later(0.008, self.record, "put", key, value)
             await asyncio.sleep(0.002)
             return
+        if self.has("trusts_lease"):
+            began = self.elapsed()
+            await asyncio.sleep(0.002)
+            if self.elapsed() > began + 0.5:
+                return
         if self.has("shows_early"):
             self.values[key] = value
             await asyncio.sleep(0.02)

@@ -10,12 +10,14 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
+from planc_vocabulary.faults import INTERRUPTING, SUSPENDING
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
 from planc_vocabulary.simulator_versions import (
     KEEPS_DAMAGE,
     MEETS_FAULTS,
     ORDERS_RACES,
+    READS_FIRST,
     SEEKS_CONDITIONS,
 )
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
@@ -36,20 +38,27 @@ def seeks_conditions(config: ScenarioConfig) -> bool:
     return _is_at_least(SEEKS_CONDITIONS, config)
 
 
-def sends_volleys(config: ScenarioConfig) -> bool:
-    """Return whether loads may add operations before a fault, which only `recovery` ignores."""
+def volley_faults(config: ScenarioConfig) -> frozenset[str]:
+    """Return the faults before which loads may add operations, which only `recovery` ignores."""
     measures = _MEASURES.intersection(names_in(config.declaration.body))
-    return _is_at_least(MEETS_FAULTS, config) and measures <= _RECOVERY
+    if not _is_at_least(MEETS_FAULTS, config) or not measures <= _RECOVERY:
+        return frozenset()
+    return INTERRUPTING | SUSPENDING if reads_first(config) else INTERRUPTING
 
 
 def keeps_damage(config: ScenarioConfig) -> bool:
     """Return whether loads may change operations so that the damage of a fault stays visible."""
-    return _is_at_least(KEEPS_DAMAGE, config) and sends_volleys(config)
+    return _is_at_least(KEEPS_DAMAGE, config) and bool(volley_faults(config))
 
 
 def orders_races(config: ScenarioConfig) -> bool:
     """Return whether loads may choose an operation by those that came just before it."""
     return _is_at_least(ORDERS_RACES, config)
+
+
+def reads_first(config: ScenarioConfig) -> bool:
+    """Return whether loads may read their latest changes after a fault, before they go on."""
+    return _is_at_least(READS_FIRST, config)
 
 
 def rereads(config: ScenarioConfig, spec: LoadSpec) -> bool:

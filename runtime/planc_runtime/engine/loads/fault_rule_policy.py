@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc_runtime.engine.loads.burst_policy import keeps_damage, orders_races
+from planc_runtime.engine.loads.burst_policy import keeps_damage, orders_races, reads_first
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in
@@ -29,15 +29,17 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
         FaultRule.LATE_WRITES: may_move and "linearizable" in expected,
         FaultRule.ROUND_AMOUNTS: orders_races(config) and "counter-total" in expected,
         FaultRule.SPARED_COUNTERS: may_move and "counter-total" in expected,
+        FaultRule.UNREAD_CHANGES: may_move and reads_first(config) and "linearizable" in expected,
     }
     return frozenset(rule for rule, is_needed in needed.items() if is_needed)
 
 
-def fault_state(faults: ActiveFaults, volleys: Volleys | None) -> FaultState:
+def fault_state(faults: ActiveFaults, volleys: Volleys) -> FaultState:
     """Return the present state of a scenario's faults."""
     restarts = [each for each in faults.all if each.kind in HEALED_BY_START]
     return FaultState(
-        volleys is not None and volleys.imminent > 0,
-        any(each.record.end is None for each in faults.all),
+        volleys.imminent > 0,
+        len(faults.all),
+        sum(each.record.end is not None for each in faults.all),
         len(restarts) + sum(each.record.end is not None for each in restarts),
     )

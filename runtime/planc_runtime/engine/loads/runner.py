@@ -74,7 +74,7 @@ class LoadRunner:
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher
-    volleys: Volleys | None
+    volleys: Volleys
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
