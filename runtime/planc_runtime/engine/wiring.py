@@ -5,7 +5,6 @@ Each component receives the components that it uses, and none receives a contain
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Callable
 from functools import partial
