@@ -25,8 +25,6 @@ VERSION_CHANGES = ("upgrade", "roll_back", "rollout")
 """The statements that replace nodes and end when the new ones are ready."""
 INTERRUPTING = frozenset({"crash", "stop", "restart", "lose_unsynced", "cut"})
 """The faults that end the operations in flight, instead of delaying them."""
-SUSPENDING = frozenset({"pause", "partition", "partition_one_way", "bridge", "isolate"})
-"""The faults that hold an operation in flight between two of its steps."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")

@@ -15,7 +15,7 @@ KEEPS_DAMAGE = 5
 ORDERS_RACES = 6
 """The first version whose loads overtake cache fills, and meet the work after a response."""
 READS_FIRST = 7
-"""The first version whose loads meet partitions and pauses, and read first after a fault."""
+"""The first version whose loads meet every fault and call, and read first after a fault."""
 CURRENT = 7
 VERSIONS = range(FIRST, CURRENT + 1)
 

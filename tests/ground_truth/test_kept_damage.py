@@ -12,6 +12,7 @@ CLIENT = """read(k) GET "/read/{k}" returns json.value
   write(k, v) PUT "/write/{k}" json { value: v }
   increment(k) POST "/increment/{k}"
   raise_by(k, amount) as increment POST "/increment/{k}" json { amount: amount }
+  compact() POST "/compact/all"
   delete(k) DELETE "/delete/{k}"
   acquire(k, owner) POST "/acquire/{k}" json { owner: owner }
   release(k, owner) POST "/release/{k}" json { owner: owner }"""
@@ -22,7 +23,9 @@ EACH = "for each acknowledged api.write within 1s"
 AGREES = f"""run traffic for 4s {{ at 900ms skew n1 by 1s for 1200ms }}
   expect call api.cached(k) agrees with call api.read(k) {EACH}"""
 PAUSE = RESTART.replace("at 2s restart n1", "at 2010ms pause n1 for 600ms")
+COMPACT = DURABLE.replace("at 2s crash n1 for 1s", "at 2015ms call api.compact()")
 CASES = {
+    "compacts_stale": (200, "write 50%, read 50%", COMPACT),
     "drops_last": (4, "write 90%, read 10%", f"{CRASH} linearizable"),
     "trusts_lease": (200, "write 60%, read 40%", f"{PAUSE} linearizable"),
     "revives": (1, "write 85%, read 5%, delete 10%", f"{RESTART} linearizable"),

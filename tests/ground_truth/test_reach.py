@@ -279,3 +279,13 @@ def test_the_clients_of_real_processes_return(tmp_path, processes):
 
     assert summary.verdict != "passed"
     assert summary.reach[0].count > 0
+
+
+def test_calls_that_poll_get_few_volleys(tmp_path):
+    load = "clients 4\n rate 20/s\n mix load 50%, store 50%"
+    body = """run traffic for 3s { repeat every 100ms { call api.page() } }
+      expect history is linearizable"""
+
+    [workload] = run(tmp_path, "healthy", load, body).workloads
+
+    assert 60 < workload.operations <= 60 + 4 * 6

@@ -23,7 +23,7 @@ from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
-from planc_runtime.engine.loads.burst_policy import volley_faults
+from planc_runtime.engine.loads.burst_policy import volley_occasions
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
@@ -276,7 +276,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     oplog.is_watched |= is_running_system and bool(
         fault_kinds_in(body) or "inject" in names_in(body)
     )
-    volleys = Volleys(volley_faults(config))
+    volleys = Volleys(volley_occasions(config))
     injectors = partial(
         FaultInjector,
         topology,

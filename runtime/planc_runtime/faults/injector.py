@@ -74,7 +74,7 @@ _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
 """True once `repeat every` has finished a round. Its last round is always cut off by the block."""
 
 Approach = Callable[[float, set[str]], Awaitable[None]]
-"""Waits some seconds for a fault of one of some kinds."""
+"""Waits some seconds for a fault or a step of one of some kinds."""
 
 
 class FaultInjector:
@@ -136,7 +136,7 @@ class FaultInjector:
         if self._approach is None:
             await asyncio.sleep(seconds)
         else:
-            await self._approach(seconds, _first_faults(actions))
+            await self._approach(seconds, _first_kinds(actions))
 
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
@@ -483,17 +483,17 @@ def is_triggered(action: Action) -> bool:
     return isinstance(action, Fault) and action.trigger is not None
 
 
-def _first_faults(actions: Sequence[Action]) -> set[str]:
-    """Return the kinds of the faults with which some actions may begin."""
+def _first_kinds(actions: Sequence[Action]) -> set[str]:
+    """Return the kinds of the faults and steps with which some actions may begin."""
     match next(iter(actions), None):
-        case Fault(kind=kind, trigger=None):
+        case Fault(kind=kind, trigger=None) | Step(kind=kind):
             return {kind}
         case Sequence_(actions=inner) | Repeat(actions=inner) | RepeatEvery(actions=inner):
-            return _first_faults(inner)
+            return _first_kinds(inner)
         case Together(actions=inner):
-            return {kind for each in inner for kind in _first_faults([each])}
+            return {kind for each in inner for kind in _first_kinds([each])}
         case Pick(choices=choices):
-            return {kind for each in choices for kind in _first_faults(each.actions)}
+            return {kind for each in choices for kind in _first_kinds(each.actions)}
         case _:
             return set()
 

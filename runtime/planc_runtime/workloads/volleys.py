@@ -11,7 +11,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
+from planc_vocabulary.faults import INTERRUPTING
+
 _SIZE = 8
+_GAP = 0.9
+"""Seconds between volleys, except before an interrupting fault. A plan may poll with calls."""
 _LONGEST_LEAD = 0.25
 """Seconds before a fault at which a volley may begin."""
 _HEAD_STARTS = (1.6, 2.2, 1.25, 4.0)
@@ -43,7 +47,9 @@ class Volleys:
     """The running loads of a scenario, as its faults see them."""
 
     kinds: frozenset[str]
-    """The kinds of faults before which a volley is sent."""
+    """The kinds of faults and steps before which a volley is sent."""
+    _due: list[float] = field(default_factory=list)
+    """The times of the recent and the coming volleys."""
     _sources: list[VolleySource] = field(default_factory=list)
     imminent: int = 0
     """The number of faults that are about to come."""
@@ -58,11 +64,13 @@ class Volleys:
 
     async def approach(self, seconds: float, kinds: set[str]) -> None:
         """Wait for a fault's time, at which each operation of a volley is at another stage."""
-        if self.kinds.isdisjoint(kinds):
-            await asyncio.sleep(seconds)
-            return
         loop = asyncio.get_running_loop()
         due = loop.time() + seconds
+        is_frequent = INTERRUPTING.isdisjoint(kinds) and any(abs(due - t) < _GAP for t in self._due)
+        if is_frequent or self.kinds.isdisjoint(kinds):
+            await asyncio.sleep(seconds)
+            return
+        self._due = [due, *(each for each in self._due if each > loop.time() - _GAP)]
         await asyncio.sleep(max(0.0, seconds - _LONGEST_LEAD))
         timers = []
         for source in self._sources:

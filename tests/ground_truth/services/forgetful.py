@@ -29,6 +29,8 @@ class Forgetful(Service):
             asyncio.get_running_loop().call_later(0.008, self.record, "put", key, value)
             await asyncio.sleep(0.002)
             return
+        if self.has("compacts_stale"):
+            await asyncio.sleep(0.01)
         if self.has("trusts_lease"):
             began = self.elapsed()
             await asyncio.sleep(0.002)
@@ -57,6 +59,12 @@ class Forgetful(Service):
         await asyncio.sleep(0.004)
         self.record("count", key, amount)
         self.values[key] = self.values.get(key, 0) + amount
+
+    async def on_compact(self, key):
+        values = dict(self.values)
+        await asyncio.sleep(0.005)
+        if self.has("compacts_stale"):
+            self.values = values
 
     async def on_cached(self, key):
         return self.cache.get(key)

@@ -10,7 +10,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
-from planc_vocabulary.faults import INTERRUPTING, SUSPENDING
+from planc_vocabulary.faults import FAULTS, INTERRUPTING
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
 from planc_vocabulary.simulator_versions import (
@@ -27,6 +27,8 @@ _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
 """The names by which a generated module examines what the operations have done."""
 _MEASURES = frozenset(row.function or "measure" for row in MEASURES.values() if not row.of_nodes)
 _RECOVERY = frozenset({"recovery"})
+_DISTURBING = (frozenset(FAULTS) - {"resume", "start"}) | {"call", "http", "exec"}
+"""The faults, and the steps that may start work which races with the load, such as a compaction."""
 _SIZE = 4
 """A race for the last item needs a burst at that moment, so most operations are in one."""
 _CLOSED_LOOP_OPERATIONS = 1000
@@ -38,17 +40,17 @@ def seeks_conditions(config: ScenarioConfig) -> bool:
     return _is_at_least(SEEKS_CONDITIONS, config)
 
 
-def volley_faults(config: ScenarioConfig) -> frozenset[str]:
-    """Return the faults before which loads may add operations, which only `recovery` ignores."""
+def volley_occasions(config: ScenarioConfig) -> frozenset[str]:
+    """Return the kinds of actions before which loads add operations. Measures allow none."""
     measures = _MEASURES.intersection(names_in(config.declaration.body))
     if not _is_at_least(MEETS_FAULTS, config) or not measures <= _RECOVERY:
         return frozenset()
-    return INTERRUPTING | SUSPENDING if reads_first(config) else INTERRUPTING
+    return _DISTURBING if reads_first(config) else INTERRUPTING
 
 
 def keeps_damage(config: ScenarioConfig) -> bool:
     """Return whether loads may change operations so that the damage of a fault stays visible."""
-    return _is_at_least(KEEPS_DAMAGE, config) and bool(volley_faults(config))
+    return _is_at_least(KEEPS_DAMAGE, config) and bool(volley_occasions(config))
 
 
 def orders_races(config: ScenarioConfig) -> bool:
