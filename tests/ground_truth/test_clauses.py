@@ -183,7 +183,7 @@ def test_every_option_matters(
     monkeypatch.chdir(tmp_path)
     with ForkServerExecutor(tmp_path) as executor:
         # Runs are forked from one process, as under `--watch`, because starting pytest is slow.
-        monkeypatch.setattr(verb, "SubprocessExecutor", lambda terminal: executor)
+        monkeypatch.setattr(verb, "SubprocessExecutor", lambda *_, **__: executor)
 
         @cache
         def observed(arguments: str) -> Observed:
