@@ -1,5 +1,8 @@
 """A load lets a write overtake a read that misses a cache, or an earlier write."""
 
+import json
+from collections import Counter
+
 import pytest
 
 from .families.plans import plan
@@ -35,3 +38,45 @@ def test_a_session_sees_two_quick_writes_in_the_wrong_order(tmp_path, behaviour,
     found = [verdict(tmp_path, behaviour, seed, 10, "monotonic-reads") for seed in (1, 2, 3)]
 
     assert found == [wanted] * 3
+
+
+def history(project, load, body, module="caching", client=CLIENT, behaviour="healthy"):
+    text = plan(module, client, load, body)
+    run_plan(project, text.replace("$behaviour", behaviour).replace("$expectations", ""))
+    [path] = project.glob("**/scenarios/*/history.jsonl")
+    return [row for row in map(json.loads, path.read_text().splitlines()) if row["workload"]]
+
+
+def test_a_session_polls_although_its_writes_are_slower_than_the_load(tmp_path):
+    load = "rate 1000/s\n clients 20\n keys 8 uniform\n mix read 60%, write 40%"
+
+    rows = history(tmp_path, load, "run traffic for 1s\n expect history is monotonic-reads")
+
+    follows = {(row["process"], row["invoked"]): row for row in rows}
+
+    def chain(row):
+        later = follows.get((row["process"], row["completed"]))
+        return [row["f"], *(chain(later) if later else [])]
+
+    assert sum(chain(row) == ["write", "write", "read", "read", "read"] for row in rows) > 10
+
+
+def test_some_sessions_outlast_a_crash(tmp_path):
+    load = "rate 20/s\n clients 6\n mix read 50%, write 50%"
+    body = "run traffic for 4s { at 2010ms crash n1 for 1s }\n expect history is monotonic-reads"
+
+    rows = history(tmp_path, load, body, "forgetful", behaviour="shows_early")
+
+    assert 1 <= sum(row["outcome"] == "unknown" for row in rows) <= 3
+
+
+def test_one_client_sends_most_messages_whose_order_is_checked(tmp_path):
+    client = """enqueue(v) PUT "/write/q" json { value: v }
+      dequeue() GET "/read/none" returns json.value"""
+    load = "rate 50/s\n clients 16\n mix enqueue 50%, dequeue 50%"
+    body = "run traffic for 4s\n expect history is ordered-per-sender"
+
+    senders = Counter(row["process"] for row in history(tmp_path, load, body, client=client))
+
+    assert len(senders) == 16
+    assert max(senders.values()) > senders.total() / 4

@@ -50,6 +50,8 @@ _ORDERED = (
 """An overtaken read may fill a cache with the old value, or share that value with a later read."""
 _SESSION = Style(same_key=True, chasers=("twin", "read"), is_session=True)
 """Replication can reorder two quick changes, whose order is known only if they do not overlap."""
+_POLLING_SESSION = _SESSION._replace(chasers=("twin", "read", "read", "read"))
+"""A value may go back for only a moment, and a client must read both before and during it."""
 
 
 def styles_for(shape: BurstShape, generator: OperationGenerator) -> tuple[Style, ...]:
@@ -66,7 +68,8 @@ def styles_for(shape: BurstShape, generator: OperationGenerator) -> tuple[Style,
         e._replace(chasers=("read",)) if e.followers == "opposites" else e for e in styles
     )
     if generator.rereads:
+        session = _POLLING_SESSION if shape.polls else _SESSION
         styles = tuple(
-            e for at in range(0, len(styles), 2) for e in (*styles[at : at + 2], _SESSION)
+            e for at in range(0, len(styles), 2) for e in (*styles[at : at + 2], session)
         )
     return styles + _ORDERED

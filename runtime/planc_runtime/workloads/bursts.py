@@ -82,6 +82,7 @@ class Bursts:
         """The change of which the open burst still needs a twin."""
         self._chased: Member | None = None
         self._chasers: deque[str] = deque()
+        self._passed = 0
         self._durations: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_TIMED))
         self.owed_to_volley: deque[bool] = deque()
         """For each next operation of a volley, whether it is sent ahead. See `volleys`."""
@@ -131,6 +132,8 @@ class Bursts:
             return op, self._chased
         if self.wants_more:
             return self._follower(process, now)
+        if self._awaits_chased():
+            return self._generator.next(process), None
         self._close()
         op, is_free = self._generator.draw(process)
         if self._next_style.followers == "overtaker" and self._is_patient():
@@ -147,9 +150,15 @@ class Bursts:
         self._log.contends |= self._shares_key and not reads
         return op, self._leader
 
+    def _awaits_chased(self) -> bool:
+        """Count an operation that goes alone, because the burst waits for a slow one to end."""
+        self._passed += 1
+        is_waiting = bool(self._chasers) and self._chased is not None and self._chased.in_flight
+        return self._shape.polls and is_waiting and self._passed <= _PATIENCE
+
     def _begin(self, op: GeneratedOperation, leader: Member, size: int) -> None:
         self._style, self._next_style = self._next_style, next(self._styles)
-        self._open, self._size = [op], size
+        self._open, self._size, self._passed = [op], size, 0
         seconds = self._duration(self._timed) if self._shape.chooses_kinds else self._leader.seconds
         self.pause = self._style.stagger * seconds / (size - 1 or 1)
         self._leader = leader

@@ -37,6 +37,8 @@ BACK_OFF = 0.01
 """Seconds that a closed-loop client waits after a failure. A dead cluster refuses immediately,
 which would otherwise flood the history.
 """
+_OTHERS = 5
+"""One in this many operations bypasses a favoured client, so that each node still gets some."""
 _UNFINISHED = 0.7
 """The part of an operation's usual duration in which it seldom ends."""
 
@@ -195,6 +197,7 @@ class OpenLoop:
         self._idle: deque[Client] = deque()
         self._due: deque[float] = deque()
         self._clients = 0
+        self._favourite: Client | None = None
         self._stopped = False
         self._time_of: Callable[[int], float] = lambda done: math.inf
         self._early = self._hurried = 0
@@ -205,6 +208,15 @@ class OpenLoop:
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
         self._idle.extend(clients)
+        shape = self._run.spec.bursts
+        self._favourite = clients[0] if shape is not None and shape.favours_client else None
+
+    def _take_idle(self) -> Client:
+        favourite = self._favourite
+        if favourite is not None and self._run.load.offered % _OTHERS and favourite in self._idle:
+            self._idle.remove(favourite)
+            return favourite
+        return self._idle.popleft()
 
     async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
         """Dispatch operations at their due times, and record the scheduling lag."""
@@ -227,7 +239,7 @@ class OpenLoop:
             run.load.lags.append(max(0.0, run.clock() - due))
             self._due.append(due)
             if self._idle:
-                client = self._idle.popleft()
+                client = self._take_idle()
                 if timer.exact:
                     client.wake_now()
                 else:
@@ -289,7 +301,10 @@ class OpenLoop:
         # One that is slower than usual would leave a spared counter with an unknown outcome.
         is_sent_ahead = self._run.spec.sends_ahead and not spares
         send_ahead = partial(send_one, ahead=True) if is_sent_ahead else None
-        return volleys.sent_by(VolleySource(self._clients, duration, send_one, send_ahead, rate))
+        # An unknown outcome ends a session, and no check compares two sessions.
+        shape = self._run.spec.bursts
+        senders = self._clients // 3 if shape and shape.keeps_sessions else self._clients
+        return volleys.sent_by(VolleySource(max(1, senders), duration, send_one, send_ahead, rate))
 
     def _add_one(self, bursts: Bursts, *, ahead: bool = False) -> None:
         if self._idle and not self._due and not self._stopped:
@@ -297,6 +312,8 @@ class OpenLoop:
             self._added += 1
             self._run.load.offered += 1
             self._due.append(self._run.clock())
+            if self._idle[0] is self._favourite:
+                self._idle.rotate(-1)
             self._idle.popleft().wake_now()
 
     def _finish_if_idle(self) -> None:

@@ -139,6 +139,12 @@ class BurstShape:
     """True if the next reads go to the keys that a burst has changed."""
     orders_races: bool = False
     """False for the styles of simulator 5 and earlier, and if the plan may rely on its keys."""
+    polls: bool = False
+    """True if chasers wait for a slow predecessor, and a session reads several times in a row."""
+    keeps_sessions: bool = False
+    """True if a check compares the operations of one client, so that some must outlast a fault."""
+    favours_client: bool = False
+    """True if one client gets most operations, so that a check can compare their order."""
 
 
 class FaultRule(Enum):

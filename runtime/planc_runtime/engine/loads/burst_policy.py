@@ -90,6 +90,13 @@ def burst_shape(
     # Reads of fresh data would distort the other measures.
     reads_back = is_current and _MEASURES.intersection(names) <= _RECOVERY | ERROR_MEASURES
     shape = partial(BurstShape, measured=measured, chooses_kinds=is_current, reads_back=reads_back)
+    if reads_first(config) and not measured:
+        expected = strings_in(config.declaration.body)
+        checks_order = "ordered-per-sender" in expected
+        keeps_sessions = checks_order or not SESSION_PROPERTIES.isdisjoint(expected)
+        shape = partial(
+            shape, polls=True, keeps_sessions=keeps_sessions, favours_client=checks_order
+        )
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)

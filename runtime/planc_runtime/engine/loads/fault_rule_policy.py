@@ -10,6 +10,7 @@ from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.fault_rules import FaultState
 from planc_runtime.workloads.spec import IN_TURN, FaultRule, LoadSpec
 from planc_runtime.workloads.volleys import Volleys
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 
 def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
@@ -22,6 +23,7 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
     may_move = spec.bursts is not None and spec.bursts.same_key
     may_move &= spec.keys.distribution not in IN_TURN and spec.limit is None
     restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
+    checks_reads = not expected.isdisjoint({"linearizable", "sequential", *SESSION_PROPERTIES})
     needed = {
         FaultRule.DIRTY_READS: orders_races(config) and restarts and "linearizable" in expected,
         FaultRule.FROZEN_KEYS: may_move and "agrees" in names_in(body),
@@ -29,7 +31,7 @@ def fault_rules(config: ScenarioConfig, spec: LoadSpec) -> frozenset[FaultRule]:
         FaultRule.LATE_WRITES: may_move and "linearizable" in expected,
         FaultRule.ROUND_AMOUNTS: orders_races(config) and "counter-total" in expected,
         FaultRule.SPARED_COUNTERS: may_move and "counter-total" in expected,
-        FaultRule.UNREAD_CHANGES: may_move and reads_first(config) and "linearizable" in expected,
+        FaultRule.UNREAD_CHANGES: may_move and reads_first(config) and checks_reads,
     }
     return frozenset(rule for rule, is_needed in needed.items() if is_needed)
 
