@@ -212,12 +212,12 @@ async def test_network_faults(s: planc.Scenario) -> None:
             ),
         )
 
-        # > at 19s corrupt 1% on links of n5 for 1s
+        # > at 19s corrupt 5% on links of n5 for 1s
         run.at(
             19.0,
             planc.corrupt(
                 planc.links_of(planc.node(store, "n5")),
-                planc.quantity("1%"),
+                planc.quantity("5%"),
                 seconds=1.0,
             ),
         )
