@@ -228,9 +228,9 @@ def test_a_go_service(project: Path, go_program: list[str]) -> None:
 
 
 WITH_TOKENS = """plan "x"
-use "etcd.plan"
+use "planc/etcd"
 cluster c { nodes 1 of etcd }
-client admin over grpc "auth.proto" on port client {
+client users over grpc "auth.proto" on port client {
   add(name)   grpc Auth.UserAdd { name: name, password: "secret" }
   grant(name) grpc Auth.UserGrantRole { user: name, role: "root" }
   enable()    grpc Auth.AuthEnable
@@ -240,15 +240,15 @@ client admin over grpc "auth.proto" on port client {
 }
 client root over grpc "etcd.proto" on port client {
   write(k, v) grpc KV.Put { key: k, value: v }
-  auth        call admin.login("root")
+  auth        call users.login("root")
   header      token "{token}"
   timeout     30s
 }
 scenario "a token is obtained by a gRPC call" {
-  call admin.add("root")
-  call admin.grant("root")
-  call admin.enable()
-  expect call admin.write("a", 1) has code == "INVALID_ARGUMENT"
+  call users.add("root")
+  call users.grant("root")
+  call users.enable()
+  expect call users.write("a", 1) has code == "INVALID_ARGUMENT"
   expect call root.write("a", 1) has code == "OK"
   restart n1
   eventually within 30s  call root.write("a", 2) has code == "OK"
@@ -273,8 +273,7 @@ message Token { string token = 2; }
 @pytest.mark.system
 @pytest.mark.nightly
 def test_tokens_of_etcd(project: Path) -> None:
-    for name in ("etcd.plan", "etcd.proto"):
-        shutil.copy(SUITE.parent / "etcd/systems" / name, project)
+    shutil.copy(SUITE.parent / "etcd/systems/etcd.proto", project)
     (project / "auth.proto").write_text(AUTH)
 
     [result] = ran(project, WITH_TOKENS, on="local")

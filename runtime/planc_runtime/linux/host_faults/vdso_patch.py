@@ -46,10 +46,10 @@ class Clock:
             image = self._read(self._begin, end - self._begin)
             self._data = self._begin + _code_offset(image)
             self._routines = _routines(image, self._begin)
+            self.patched = self._read(self._data + len(CODE) - len(_MARK), len(_MARK)) == _MARK
         except BaseException:
             self.close()
             raise
-        self.patched = self._read(self._data + len(CODE) - len(_MARK), len(_MARK)) == _MARK
 
     @property
     def entries(self) -> list[range]:
@@ -84,9 +84,12 @@ class Clock:
 
     def _read(self, address: int, count: int) -> bytes:
         try:
-            return os.pread(self._memory, count, address)
+            content = os.pread(self._memory, count, address)
         except OSError as error:
             raise Unpatchable(f"reading pid {self.pid}: {error.strerror}") from None
+        if len(content) < count:
+            raise Unpatchable(f"pid {self.pid} has exited or executed another program")
+        return content
 
     def _write(self, address: int, content: bytes) -> None:
         try:

@@ -105,11 +105,15 @@ def _patch_running(clock: Clock) -> None:
 
 def _is_executing(pid: int, ranges: Iterable[range]) -> bool:
     """Return whether the instruction pointer of any thread is in one of the ranges."""
-    for thread in os.listdir(f"/proc/{pid}/task"):
+    try:
+        threads = os.listdir(f"/proc/{pid}/task")
+    except OSError:
+        raise Unpatchable(f"pid {pid} has exited") from None
+    for thread in threads:
         try:
             with open(f"/proc/{pid}/task/{thread}/syscall") as file:
                 instruction_pointer = file.read().split()[-1]
-        except OSError:
+        except (OSError, IndexError):
             # Some kernels lack this file. A thread is very unlikely to be in the four patched
             # bytes.
             continue

@@ -1,5 +1,8 @@
 """Wall clock faults reach all threads, children, later programs and later incarnations."""
 
+import os
+import signal
+import subprocess
 import sys
 import time
 from typing import Any
@@ -17,6 +20,7 @@ from tests.runtime.linux.host_faults.conftest import (
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule
 from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.host_faults.wall_clock import TreeClock
 from planc_runtime.linux.process import procfs
 
 pytestmark = [
@@ -222,3 +226,15 @@ def test_a_paused_node_gets_the_new_time_and_stays_paused(run: Run) -> None:
         assert abs(await ahead(node) - HOUR) < CLOSE
 
     run(main)
+
+
+def test_programs_may_end_while_their_clocks_are_set() -> None:
+    script = "while :; do env env env true; done"
+    with subprocess.Popen(["sh", "-c", script], start_new_session=True) as shell:
+        try:
+            clock = TreeClock(shell.pid)
+            results: list[Any] = [clock.set((0, 0, 10**9)) for _ in range(300)]
+        finally:
+            os.killpg(shell.pid, signal.SIGKILL)
+
+    assert {each for result in results for each in result["read"]} == {(0, 0, 10**9)}
