@@ -80,3 +80,14 @@ def test_one_client_sends_most_messages_whose_order_is_checked(tmp_path):
 
     assert len(senders) == 16
     assert max(senders.values()) > senders.total() / 4
+
+
+def test_reading_first_does_not_delay_the_recovery_of_writes(tmp_path):
+    load = "rate 10/s\n clients 4\n keys 7 uniform\n mix write 99%, read 1%"
+    body = """run traffic for 5s { at 2s crash n1 for 1s }
+      expect history is linearizable
+      expect recovery after each fault < 2s"""
+
+    rows = history(tmp_path, load, body, "forgetful")
+
+    assert sum(row["f"] == "read" for row in rows) <= 4

@@ -224,7 +224,8 @@ class OperationGenerator:
         verbs = self._by_verb.keys()
         reads_keys = "read" in verbs and self._by_verb["read"].meaning.key is not None
         if FaultRule.UNREAD_CHANGES in spec.fault_rules and reads_keys and "write" in verbs:
-            yield UnreadChanges(faults, self._substitute)
+            is_measured = spec.bursts is not None and spec.bursts.measured
+            yield UnreadChanges(faults, None if is_measured else self._substitute)
         if FaultRule.DIRTY_READS in spec.fault_rules and {"read", "write"} <= verbs:
             yield DirtyReads(faults, self._substitute)
         if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:

@@ -27,7 +27,8 @@ class UnreadChanges(Rule):
     held key goes to another key during a fault, and becomes a read after it.
     """
 
-    def __init__(self, faults: FaultReader, substitute: Substitute) -> None:
+    def __init__(self, faults: FaultReader, substitute: Substitute | None) -> None:
+        """Without `substitute`, no change becomes a read. `recovery` waits for each kind."""
         self._faults, self._substitute, self._seen = faults, substitute, faults()
         self._changed: dict[Hashable, None] = {}
         """The keys that changed last, oldest first."""
@@ -49,7 +50,8 @@ class UnreadChanges(Rule):
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._follow_faults()
-        if stores(op) and key_of(op) in self._held and not self._seen.is_active:
+        is_held = stores(op) and key_of(op) in self._held
+        if is_held and self._substitute is not None and not self._seen.is_active:
             op = self._substitute("read", key_of(op), process)
         if _reads_key(op):
             self._readers.add(process)
