@@ -36,6 +36,7 @@ store = planc.cluster(
     covers=["con-elect", "con-leader-back"],
     catches=["delayed_reply_accepted"],
     timeout=300.0,
+    idle_faults=True,
 )
 async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,
