@@ -78,8 +78,8 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
-    # > run registers for 20s {
-    async with s.run(registers, seconds=20.0) as run:
+    # > run registers for 26s {
+    async with s.run(registers, seconds=26.0) as run:
         # > at 4s restart leader(store)
         run.at(4.0, planc.restart(planc.leader(store)))
 
@@ -88,6 +88,9 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
 
         # > at 14s restart each of store every 1s
         run.at(14.0, planc.restart(planc.each(store), every=1.0))
+
+        # > at 21s crash all of store for 1s
+        run.at(21.0, planc.crash(planc.all_of(store), seconds=1.0))
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
     await s.eventually(

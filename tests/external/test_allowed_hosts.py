@@ -96,7 +96,7 @@ def test_a_client_does_not_follow_a_redirect_out_of_its_cluster(
     other = "{}:{}".format(*unnamed[0].getsockname())
     project.write(
         "expect call c.ask() fails",
-        f'client c over http {{; ask() GET "/redirect/{other}"; timeout 300ms; }}',
+        f'client c over http {{; ask() GET "/redirect/{other}"; timeout 10s; }}',
     )
     assert project.run().verdict == "passed"
     assert not was_reached(unnamed)

@@ -186,7 +186,7 @@ def test_the_evidence_names_operations_outcomes_and_faults(project):
     ).summary.expectations
 
     operations = expectation.data["evidence"]["operations"]
-    assert expectation.data["violations"]["refused but present"] == len(operations) == 8
+    assert expectation.data["violations"]["refused but present"] == len(operations) == 9
     for line, each in zip(expectation.evidence, operations, strict=True):
         assert line.startswith("refused but present (1 row at ")
         assert f"sent to n1 at {each['start']:.3f} s, refused (409) at {each['end']:.3f} s" in line

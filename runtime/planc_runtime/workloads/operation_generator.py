@@ -50,7 +50,7 @@ from planc_runtime.workloads.spec import (
 )
 from planc_runtime.workloads.unread_change_rule import UnreadChanges
 from planc_runtime.workloads.value_pool import ValuePool
-from planc_runtime.workloads.visible_delete_rule import VisibleDeletes
+from planc_runtime.workloads.visible_delete_rule import TimelyDeletes, VisibleDeletes
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
 
@@ -113,7 +113,10 @@ class OperationGenerator:
         self.rereads = spec.rereads
         self._elements: ReservedElements | None = None
         # A later rule can overrule the key that an earlier one has chosen.
-        self._rules: list[Rule] = [VisibleDeletes()] if VisibleDeletes.applies_to(spec) else []
+        self._rules: list[Rule] = []
+        if spec.bursts is not None and VisibleDeletes.applies_to(spec):
+            is_timely = spec.bursts.postpones_deletes
+            self._rules.append(TimelyDeletes(self._substitute) if is_timely else VisibleDeletes())
         self._rules += [SessionReads()] if spec.rereads else []
         self._rules += [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
         swaps = any("old" in k.meaning.roles for k in kinds)

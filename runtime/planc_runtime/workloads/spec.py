@@ -141,6 +141,8 @@ class BurstShape:
     """False for the styles of simulator 5 and earlier, and if the plan may rely on its keys."""
     polls: bool = False
     """True if chasers wait for a slow predecessor, and a session reads several times in a row."""
+    postpones_deletes: bool = False
+    """True if a delete waits until a key has a value."""
     keeps_sessions: bool = False
     """True if a check compares the operations of one client, so that some must outlast a fault."""
     favours_client: bool = False

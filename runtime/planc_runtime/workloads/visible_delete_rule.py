@@ -5,10 +5,19 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.workloads.operation_rules import (
+    GeneratedOperation,
+    Rule,
+    Substitute,
+    key_of,
+    with_key,
+)
 from planc_runtime.workloads.spec import LoadSpec
 
 _REMEMBERED = 64
+_MOST_POSTPONED = 8
+"""More would distort a mix that has more deletes than writes."""
 
 
 class VisibleDeletes(Rule):
@@ -50,3 +59,51 @@ class VisibleDeletes(Rule):
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         if op[0].meaning.verb == "delete" and key_of(op) == self._deleted and reply.succeeded:
             self._unread = self._deleted
+
+
+class TimelyDeletes(VisibleDeletes):
+    """Also lets a delete change places with a later write, if no key has a value.
+
+    The delete after a refused one may take another path, so no write may overlap or follow it
+    before a read.
+    """
+
+    def __init__(self, substitute: Substitute) -> None:
+        super().__init__()
+        self._substitute = substitute
+        self._postponed = 0
+        self._was_refused = False
+        self._repeated: Hashable = None
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        verb, key = op[0].meaning.verb, key_of(op)
+        if key is not None and verb == "delete" and not self._written:
+            if self._postponed < _MOST_POSTPONED:
+                op, self._postponed = self._substitute("write", key, process), self._postponed + 1
+        elif key is not None and verb == "write" and self._written and self._postponed:
+            op, self._postponed = self._substitute("delete", key, process), self._postponed - 1
+        is_repeated = self._was_refused and op[0].meaning.verb == "delete"
+        self._was_refused &= not is_repeated
+        op = super().adjust(op, process)
+        self._repeated = key_of(op) if is_repeated else self._repeated
+        return op
+
+    def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        verb, key = op[0].meaning.verb, key_of(op)
+        is_hiding = verb in ("write", "delete") and key == self._repeated
+        if key is not None and (is_hiding or (verb == "delete" and self._was_refused)):
+            return self._substitute("read", key, process)
+        return super().adjust_rival(op, process)
+
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        was_unread = self._unread is not None
+        super().ended(op, process, reply)
+        verb, key = op[0].meaning.verb, key_of(op)
+        if reply.outcome is Outcome.FAIL and verb == "delete":
+            self._was_refused, self._repeated = True, None
+            if key == self._deleted:
+                self._written = {key: None, **self._written}
+        elif reply.outcome is Outcome.FAIL and verb == "write":
+            self._written.pop(key, None)
+        elif verb == "read" and key == self._repeated and not was_unread:
+            self._repeated = None

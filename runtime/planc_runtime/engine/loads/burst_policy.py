@@ -94,9 +94,8 @@ def burst_shape(
         expected = strings_in(config.declaration.body)
         checks_order = "ordered-per-sender" in expected
         keeps_sessions = checks_order or not SESSION_PROPERTIES.isdisjoint(expected)
-        shape = partial(
-            shape, polls=True, keeps_sessions=keeps_sessions, favours_client=checks_order
-        )
+        shape = partial(shape, polls=True, postpones_deletes=True)
+        shape = partial(shape, keeps_sessions=keeps_sessions, favours_client=checks_order)
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
     same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
