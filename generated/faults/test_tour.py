@@ -162,8 +162,8 @@ async def test_network_faults(s: planc.Scenario) -> None:
             ),
         )
 
-        # > at 7s bridge through n3 for 1s
-        run.at(7.0, planc.bridge(planc.node(store, "n3"), seconds=1.0))
+        # > at 7s bridge through any 1 of followers(store) for 1s
+        run.at(7.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=1.0))
 
         # > at 9s isolate n4 for 1s
         run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))
