@@ -197,10 +197,10 @@ def test_a_failure_on_an_oversubscribed_host_gets_a_note() -> None:
 
 
 def test_an_allowed_exit_follows_the_failure(console: Console, tmp_path: Path) -> None:
-    failed = outcome("failed", because="a.plan:3: expect x: it was y\nnode n1 exited unexpectedly")
+    failed = outcome("failed", because="a.plan:3: expect x: it was y\nn1 is gone")
     (folder := tmp_path / failed.folder).mkdir(parents=True)
     failure = {"line": "a.plan:3", "text": "expect x", "result": "failed", "measured": "it was y"}
     exited = {"node": "n1", "at": 1.0, "status": 1, "cause": "the service says `restart always`"}
     summary(expectations=[failure], exits=[exited]).write(folder)
     verdicts.show_failures(console, [failed], tmp_path)
-    assert printed(console).index("it was y") < printed(console).index("note: node n1 exited")
+    assert printed(console).index("it was y") < printed(console).index("note: n1 is gone")

@@ -113,11 +113,12 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         failures = _failures(summary)
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
-        reason = _without_repeated_failure(outcome.because, failures).replace("\n", "\n    ")
+        reason = _without_repeated_failure(outcome.because, failures)
         # An exit that the plan allows is only context, so it follows the failures.
         exits = summary.exits if summary else ()
-        is_allowed_exit = any(e.cause and reason.startswith(f"node {e.node} exited") for e in exits)
-        is_allowed_exit &= bool(failures)
+        is_context = outcome.verdict == "failed" and reason != outcome.because
+        is_allowed_exit = is_context and any(each.cause for each in exits)
+        reason = reason.replace("\n", "\n    ")
         reason, background = ("", reason) if is_allowed_exit else (reason, "")
         _print(console, f"  {outcome.verdict}{': ' if reason else ''}{reason}", 4, style)
         for failure in failures:
