@@ -5,9 +5,11 @@ updates.
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 from itertools import accumulate
+from math import gcd
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
@@ -15,8 +17,11 @@ from planc_runtime.checkers.realtime_order import Moment, completion, invocation
 from planc_runtime.history import Operation
 
 COUNTS = frozenset({"increment", "decrement"})
-_MOST_SIZES = 16
-_LARGEST_SUM = 256
+_MOST_SIZES = 128
+_LARGEST_SUM = 1 << 16
+"""In multiples of the amounts' greatest common divisor. The search needs one bit for each."""
+_LARGEST_EXACT = 2**53
+"""Above it, the prefix sums are rounded."""
 
 
 class CounterBounds:
@@ -48,16 +53,23 @@ class CounterBounds:
         """
         if not self._by_size:
             return True
-        # The changes that are left out add up to the rest.
-        target = min(excess, self.most(read) - self.least(read) - excess)
-        if not 0 < target <= _LARGEST_SUM:
+        # The changes that are left out add up to the rest. Rounding absorbs a fractional start.
+        target = round(min(excess, self.most(read) - self.least(read) - excess), 6)
+        if target <= 0 or self._invoked.volume > _LARGEST_EXACT:
             return True
-        sums, mask = 1, (2 << int(target)) - 1
+        unit = gcd(*self._by_size)
+        steps, rest = divmod(target, unit)
+        if rest or steps > _LARGEST_SUM:
+            return not rest
+        sums, mask = 1, (2 << int(steps)) - 1
         for size, (invoked, ended) in self._by_size.items():
             count = bisect_left(invoked, completion(read)) - bisect_left(ended, invocation(read))
-            for _ in range(min(count, int(target) // size)):
-                sums |= (sums << size) & mask
-        return target == int(target) and bool(sums >> int(target))
+            count, batch = min(count, int(target) // size), 1
+            # Batches of 1, 2, 4 and so on can form every count.
+            while count > 0:
+                sums |= (sums << size // unit * min(batch, count)) & mask
+                count, batch = count - batch, batch * 2
+        return bool(sums >> int(steps))
 
     def acknowledged(self, before: Moment) -> float:
         """Return the sum of the changes that were acknowledged before a moment."""
@@ -85,6 +97,10 @@ class _Sums:
         self._gains = list(accumulate((max(0.0, a) for _, a in ordered), initial=0.0))
         self._losses = list(accumulate((min(0.0, a) for _, a in ordered), initial=0.0))
 
+    @property
+    def volume(self) -> float:
+        return self._gains[-1] - self._losses[-1]
+
     def gains(self, before: Moment) -> float:
         return self._gains[bisect_left(self._moments, before)]
 
@@ -102,7 +118,10 @@ def _moments_by_size(
     sizes = {abs(amount) for _, amount in changes} - {0}
     if sizes == {1} or len(sizes) > _MOST_SIZES or not all(each % 1 == 0 for each in sizes):
         return {}
-    groups = {int(size): [o for o, amount in changes if abs(amount) == size] for size in sizes}
+    groups: dict[int, list[Operation]] = defaultdict(list)
+    for operation, amount in changes:
+        if amount:
+            groups[int(abs(amount))].append(operation)
     return {
         size: (sorted(map(invocation, group)), sorted(map(completion, group)))
         for size, group in groups.items()

@@ -92,6 +92,26 @@ def test_a_counter_has_what_must_be_counted_and_some_of_what_may() -> None:
     assert run_check("counter-total", final(3, "c"), initial=3).result is Result.PASSED
 
 
+def test_a_counter_agrees_with_all_subsets_of_its_unknown_changes() -> None:
+    rng = random.Random(1)
+    for scale, largest in [(1, 4), (1, 900), (100_000, 3), (250, 40)] * 10:
+        known = [scale * rng.randint(1, largest) for _ in range(30)]
+        open_amounts = [scale * rng.randint(1, largest) * rng.choice((1, 1, -1)) for _ in range(7)]
+        operations = [op(0, "increment", "c", a, at=(n, n + 0.5)) for n, a in enumerate(known)]
+        operations += [
+            unknown(client, "increment" if amount > 0 else "decrement", "c", abs(amount), at=40)
+            for client, amount in enumerate(open_amounts, 1)
+        ]
+        possible = {sum(known)}
+        for amount in open_amounts:
+            possible |= {each + amount for each in possible}
+        for near in rng.choices(sorted(possible), k=4):
+            for value in (near, near + 1, near + scale):
+                read = op(9, "read", "c", at=(50, 51), value=value)
+                result = run_check("counter-total", *operations, read).result
+                assert result is (Result.PASSED if value in possible else Result.FAILED)
+
+
 def test_an_increment_that_returns_a_number_is_a_read() -> None:
     first = op(1, "increment", "c", 2, at=(0, 1), value=2)
     for answer in (2, 5):
