@@ -16,6 +16,8 @@ ORDERS_RACES = 6
 """The first version whose loads overtake cache fills, and meet the work after a response."""
 READS_FIRST = 7
 """The first version whose loads meet every fault and call, and read first after a fault."""
+STRESS_RUNS = 8
+"""The first version that measures in a declared run, and provokes races in a stress run."""
 CURRENT = 7
 VERSIONS = range(FIRST, CURRENT + 1)
 
