@@ -5,6 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+DELIVERY_LATENCY = "delivery latency"
+COMPUTED_LIMIT = 60.0
+"""The seconds that stand for a limit on `delivery latency` that is not a literal."""
+
 
 class Feature(StrEnum):
     """A construct in a scenario, in the faults that it injects, or in the flows of its loads."""
@@ -16,6 +20,18 @@ class Feature(StrEnum):
     APPEARS = "appears"
     AGREES = "agrees"
     FIND_LARGEST = "find largest"
+    EXPECTATION = "expectation"
+    """`expect`, `eventually`, `stays`, `always`, `never`, `explore` or `play`, also on a measure."""
+    HISTORY = "history"
+    """`history`, with a property or as a value."""
+    PYTHON = "python"
+    """A call of a user's function."""
+    OWN_CLUSTER = "own cluster"
+    """A cluster that is declared in the scenario."""
+    ON_PORT = "on port"
+    """A fault that is limited to one port."""
+    AT_STEP = "at step"
+    """A fault that an I/O step triggers."""
 
 
 @dataclass(frozen=True, slots=True)

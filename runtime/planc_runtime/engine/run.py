@@ -36,12 +36,12 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.simulator_versions import CURRENT
 from planc_vocabulary.system_calls.resources import allow_many_descriptors
 
@@ -148,7 +148,7 @@ def _budget() -> run_budget.RunBudget:
 def _may_adopt(declaration: ScenarioDeclaration) -> bool:
     """The clusters that the body declares are not known yet, so any of them may."""
     adopts = any(each.pods is not None and each.release is None for each in declaration.clusters)
-    return adopts or "cluster" in names_in(declaration.body)
+    return adopts or Feature.OWN_CLUSTER in declaration.facts.features
 
 
 async def _run_in_world(

@@ -97,7 +97,7 @@ from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.scenario_requirements import names_in
+from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_runtime.workloads.volleys import Volleys

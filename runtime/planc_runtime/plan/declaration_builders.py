@@ -66,6 +66,7 @@ def plan(
     about: str = "",
     seed: int | None = None,
     simulator: int | None = None,
+    stress: bool | None = None,
     version: int = 1,
 ) -> Plan:
     """Declare the plan that a module was generated from, and the module's format version."""
@@ -81,6 +82,7 @@ def plan(
         caller_location(),
         version,
         simulator,
+        stress,
     )
 
 

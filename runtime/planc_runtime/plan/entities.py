@@ -35,6 +35,7 @@ class Plan:
     """The format version of the generated module."""
     simulator: int | None = None
     """The simulator behaviour version that the plan pins."""
+    stress: bool | None = None
 
     @property
     def key(self) -> str:

@@ -45,7 +45,11 @@ def library(path: str) -> Any:
 
 def is_library(module: ModuleType) -> bool:
     """Return whether a module was loaded by `library`."""
-    return module.__name__.startswith(_NAME)
+    return is_library_name(module.__name__)
+
+
+def is_library_name(module: str) -> bool:
+    return module.startswith(_NAME)
 
 
 def folders_of(names: Mapping[str, Any]) -> Iterator[str]:

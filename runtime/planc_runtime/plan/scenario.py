@@ -11,11 +11,13 @@ import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.actions import Action
+from planc_runtime.plan.bytecode_facts import facts_of
 from planc_runtime.plan.compound_expr import Items
 from planc_runtime.plan.entities import (
     Client,
@@ -32,9 +34,10 @@ from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scenario_requirements import declare_requirements, evident_needs
+from planc_vocabulary.scenario_facts import Facts
 
 
-@dataclass(frozen=True, eq=False, slots=True)
+@dataclass(frozen=True, eq=False)
 class ScenarioDeclaration:
     plan: Plan
     title: Any
@@ -61,6 +64,15 @@ class ScenarioDeclaration:
     """True if a fault without an effect does not make the scenario inconclusive."""
     fault_targets: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """See `scenario`."""
+    stress: bool | None = None
+    """The scenario's `stress` setting, or else the plan's. None leaves it to the backend."""
+    stated_facts: Facts | None = None
+    """The facts that the compiler has emitted."""
+
+    @cached_property
+    def facts(self) -> Facts:
+        # Not at import time, because a hand-written body may use names that are defined below it.
+        return self.stated_facts or facts_of(self.body)
 
     @property
     def function(self) -> str:
@@ -224,6 +236,7 @@ def scenario(
     timeout: Any = None,
     seed: int | None = None,
     simulator: int | None = None,
+    stress: bool | None = None,
     only_on: Sequence[str] = (),
     skip_on: Mapping[str, str] | None = None,
     mortal: bool = False,
@@ -260,6 +273,7 @@ def scenario(
             timeout=timeout,
             seed=seed,
             simulator=simulator,
+            stress=plan.stress if stress is None else stress,
             only_on=tuple(only_on),
             skip_on=skip_on or {},
             mortal=mortal,

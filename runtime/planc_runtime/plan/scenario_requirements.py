@@ -9,9 +9,10 @@ from __future__ import annotations
 import dis
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from types import CodeType, FunctionType
+from types import CodeType
 from typing import Any
 
+from planc_runtime.plan.bytecode_facts import _codes
 from planc_runtime.plan.entities import Client, StateMachine, Workload
 from planc_vocabulary.scenario_needs import needs_among
 
@@ -49,18 +50,6 @@ def requirements_of(body: Callable[..., Any]) -> ScenarioRequirements:
     return declared if isinstance(declared, ScenarioRequirements) else _infer_from_bytecode(body)
 
 
-def names_in(body: Callable[..., Any]) -> set[str]:
-    """Return the functions and attributes that a body and the faults of its plan refer to."""
-    codes = _codes(body.__code__, body.__globals__, set())
-    return {name for code in codes for name in code.co_names}
-
-
-def strings_in(body: Callable[..., Any]) -> set[str]:
-    """Return the string literals of a body and of the faults of its plan."""
-    codes = _codes(body.__code__, body.__globals__, set())
-    return {each for code in codes for each in code.co_consts if isinstance(each, str)}
-
-
 def _infer_from_bytecode(body: Callable[..., Any]) -> ScenarioRequirements:
     words: dict[str, None] = {}
     functions: dict[str, None] = {}
@@ -77,21 +66,6 @@ def _infer_from_bytecode(body: Callable[..., Any]) -> ScenarioRequirements:
                     clients[client] = None
     python = tuple(client for client in clients if client.python is not None)
     return ScenarioRequirements(tuple(words), tuple(functions), python)
-
-
-def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterator[CodeType]:
-    """Yield a function's code object, its nested ones, and those of the named faults it uses."""
-    if code in seen:
-        return
-    seen.add(code)
-    yield code
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _codes(inner, names, seen)
-    for name in code.co_names:
-        used = names.get(name)
-        if isinstance(used, FunctionType) and used.__globals__ is names:
-            yield from _codes(used.__code__, names, seen)
 
 
 def _api_names(code: CodeType) -> Iterator[str]:

@@ -7,8 +7,8 @@ from functools import partial
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
 from planc_vocabulary.faults import FAULTS, INTERRUPTING
 from planc_vocabulary.measures import MEASURES

@@ -6,7 +6,7 @@ from planc_runtime.engine.loads.burst_policy import keeps_damage, orders_races, 
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in
-from planc_runtime.plan.scenario_requirements import names_in, strings_in
+from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.workloads.fault_rules import FaultState
 from planc_runtime.workloads.spec import IN_TURN, FaultRule, LoadSpec
 from planc_runtime.workloads.volleys import Volleys

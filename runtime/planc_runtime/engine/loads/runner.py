@@ -19,7 +19,6 @@ from planc_runtime.engine.loads.burst_policy import (
     rereads,
     seeks_conditions,
 )
-from planc_runtime.engine.loads.delivery_limit import delivery_limit
 from planc_runtime.engine.loads.fault_rule_policy import fault_rules, fault_state
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
@@ -41,9 +40,9 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
@@ -89,7 +88,7 @@ class LoadRunner:
             self.faults,
             self.controls,
             self.client_factory,
-            delivery_limit(self.config.declaration.body),
+            self.config.declaration.facts.delivery_limit,
             self.recovery_watcher if seeks_conditions(self.config) else None,
         ).subscribed(workloads)
 

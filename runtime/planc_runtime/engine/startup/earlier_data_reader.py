@@ -15,9 +15,9 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.plan.entities import Client, Cluster, Workload
 from planc_runtime.plan.library_loader import declared
-from planc_runtime.plan.scenario_requirements import names_in
 
 _TIMEOUT = 30.0
 _RETRY = 0.2

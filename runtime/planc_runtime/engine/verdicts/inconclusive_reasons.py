@@ -24,7 +24,7 @@ from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.scenario_requirements import names_in
+from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.result_kinds import ResultKind
