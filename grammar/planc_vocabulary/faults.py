@@ -25,6 +25,10 @@ VERSION_CHANGES = ("upgrade", "roll_back", "rollout")
 """The statements that replace nodes and end when the new ones are ready."""
 INTERRUPTING = frozenset({"crash", "stop", "restart", "lose_unsynced", "cut"})
 """The faults that end the operations in flight, instead of delaying them."""
+HEALED_BY_START = frozenset(
+    {"crash", "stop", "restart", "lose_unsynced", "delete_pod", "evict", "drain", *VERSION_CHANGES}
+)
+"""The faults that end when the node runs again."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")

@@ -10,7 +10,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
@@ -23,6 +23,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.faults import HEALED_BY_START
 
 _NOT_FAULTS = frozenset({"start", "resume"})
 STOPPING_FAULTS = HEALED_BY_START

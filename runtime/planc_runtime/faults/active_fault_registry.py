@@ -23,26 +23,11 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import FaultSummary
-from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""
 
-HEALED_BY_START = frozenset(
-    {
-        "crash",
-        "stop",
-        "restart",
-        "lose_unsynced",
-        "upgrade",
-        "roll_back",
-        "rollout",
-        "delete_pod",
-        "evict",
-        "drain",
-    }
-)
-"""The faults that end when the node runs again."""
 
 INSTANT_FAULTS = frozenset(
     kind

@@ -15,7 +15,6 @@ from typing import Any, Protocol
 
 from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
-    HEALED_BY_START,
     ActiveFault,
     ActiveFaults,
     uninterruptible,
@@ -66,7 +65,7 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
-from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
 

@@ -18,11 +18,12 @@ from planc_runtime.clients.login_session import Session
 from planc_runtime.engine.clients.sent_operations import only_reads, sent_operations
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.entities import Client
 from planc_runtime.results.summary import FaultSummary, Reason
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.result_kinds import ResultKind
 

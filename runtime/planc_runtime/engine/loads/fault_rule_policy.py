@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from planc_runtime.engine.loads.burst_policy import keeps_damage, orders_races, reads_first
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.workloads.fault_rules import FaultState
 from planc_runtime.workloads.spec import IN_TURN, FaultRule, LoadSpec
 from planc_runtime.workloads.volleys import Volleys
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 

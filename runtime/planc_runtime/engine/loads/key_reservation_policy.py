@@ -16,12 +16,12 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.spec import LoadSpec, Reservation
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.simulator_versions import FIRST
 
 _DURABILITY = frozenset({"no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost"})

@@ -24,7 +24,6 @@ from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.errors import CannotRun, Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
-    HEALED_BY_START,
     ActiveFault,
     ActiveFaults,
     uninterruptible,
@@ -36,6 +35,7 @@ from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, installed, skipped
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.upgrades import Upgrade, upgrades_in
+from planc_vocabulary.faults import HEALED_BY_START
 
 Replacements = Mapping[ClusterNode, NodeVersion]
 _HEAL_TIMEOUT = 30.0

@@ -19,10 +19,11 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.verdicts.scenario_verdict import locate_scenario
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.result_kinds import ResultKind
 
 NO_CRASH_LOOP = "no node is in a crash loop"

@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import READS
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.faults import HEALED_BY_START
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _DATA_PROPERTIES = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}

@@ -13,12 +13,12 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFault, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.summary import Reached, Reason
-from planc_vocabulary.faults import VERSION_CHANGES
+from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.result_kinds import ResultKind
 
 

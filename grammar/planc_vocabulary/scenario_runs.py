@@ -1,0 +1,30 @@
+"""The runs of a scenario. One run cannot both measure a load and bend it to provoke races."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+from planc_vocabulary.scenario_facts import Facts, Feature
+
+_ABRUPT = frozenset({"crash", "lose_unsynced"})
+"""A node must start and serve again after these, whatever they have interrupted."""
+
+
+class Run(StrEnum):
+    DECLARED = "declared"
+    """Sends the load as written, and judges everything."""
+    STRESS = "stress"
+    """Sends the same requests at other times and on other keys, and judges no measure."""
+
+
+def runs_for(facts: Facts, *, stress: bool) -> tuple[Run, ...]:
+    """Return the runs that a scenario needs, in order.
+
+    A declared run also follows a stress run that could not decide an expectation.
+    """
+    has_invariants = Feature.CHECK in facts.features or not _ABRUPT.isdisjoint(facts.faults)
+    # The loads of `find largest` depend on its measures.
+    has_fixed_load = bool(facts.workloads) and Feature.FIND_LARGEST not in facts.features
+    if not (stress and has_invariants and has_fixed_load):
+        return (Run.DECLARED,)
+    return (Run.STRESS, Run.DECLARED) if facts.measures else (Run.STRESS,)
