@@ -53,6 +53,8 @@ class Columns:
         self.first = 0
         self.events = 0
         """The number of invocations and completions so far, which is the next event ordinal."""
+        self.clients: dict[int, int] = {}
+        """The first process of a client, by each of its later processes."""
         self._late = late
         self._copies = InternTable()
         self._rows = 0
@@ -114,6 +116,10 @@ class Columns:
         if not row % _BATCH_SIZE:
             self._flush()
         return self.first + row
+
+    def renew(self, process: int, successor: int) -> None:
+        """Record that a client continues as a new process."""
+        self.clients[successor] = self.clients.get(process, process)
 
     def take(self) -> Iterator[Operation]:
         """Yield the operations as objects and empty the buffer."""

@@ -63,6 +63,8 @@ class History:
         """
         if not others:
             return
+        for other in others:
+            self.columns.clients |= other.clients
         with _without_gc():
             merged = [*self.operations, *(each for other in others for each in other.take())]
             merged.sort(key=attrgetter("invoked", "began"))

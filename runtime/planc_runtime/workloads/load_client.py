@@ -380,6 +380,7 @@ class Client:
 
     def _renew_process(self) -> int:
         process, self._process = self._process, next(self._run.processes)
+        self._run.columns.renew(process, self._process)
         self._run.arguments.replaced(process, self._process)
         return self._process
 
