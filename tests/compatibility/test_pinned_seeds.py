@@ -1,5 +1,6 @@
 """A plan that pins a seed keeps its run, and new runs record the version of the simulator."""
 
+import contextlib
 import hashlib
 import json
 import runpy
@@ -73,6 +74,36 @@ def test_an_earlier_simulator_keeps_its_bursts(tmp_path, version, recorded):
 
     [history] = tmp_path.glob("**/scenarios/*/history.jsonl")
     assert digest(history.parent) == recorded
+
+
+FOURTH_RELEASE = Path(__file__).parent / "fourth_release"
+SHAPES = json.loads((FOURTH_RELEASE / "stored/digests.json").read_text())
+"""Digests of loads/shapes.plan with seed 5, by test and simulator, as that release ran it. Together
+its scenarios use every rule by which those simulators steer a load.
+"""
+
+
+@pytest.fixture(scope="module", params=["stored", "recompiled"])
+def shapes(request, tmp_path_factory):
+    """A copy of the project, and the names in its module of shapes.plan."""
+    project = shutil.copytree(FOURTH_RELEASE, tmp_path_factory.mktemp("shapes") / "project")
+    with contextlib.chdir(project):
+        if request.param == "recompiled":
+            assert main(["compile"]) == 0
+        return project, runpy.run_path(str(project / "generated/loads/test_shapes.py"))
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
+@pytest.mark.parametrize("version", [2, 7], ids="simulator{}".format)
+@pytest.mark.parametrize("test", SHAPES)
+def test_a_released_simulator_keeps_every_shape_of_load(shapes, monkeypatch, test, version):
+    project, names = shapes
+    monkeypatch.chdir(project)
+    chosen = options.Options(seed=5, simulator=version)
+
+    _, folder = run_scenario(names[test].planc_scenario, {}, chosen, options.Test(test))
+
+    assert digest(folder) == SHAPES[test][str(version)]
 
 
 FRAMING = """

@@ -1,9 +1,9 @@
-"""Projects made with release 0.5.0 (commit ab0c5abb, module format 3) keep working.
+"""Projects of the two releases that print 0.5.0 (commits ab0c5abb and 54ff704f) keep working.
 
-`third_release/` holds plans, generated modules and stored results as that release wrote them.
-`stored/kept_reports` is the folder of two runs of `planc run --coverage`, without its log and its
-large pages. Its coverage data names the project's folder `/project`. Nothing in the folder is ever
-regenerated or edited.
+`third_release/` and `fourth_release/` hold plans, generated modules and stored results as those
+releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
+without its log and its large pages. Its coverage data names the project's folder `/project`.
+Nothing in the folders is ever regenerated or edited.
 """
 
 import json
@@ -19,15 +19,14 @@ from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
-RELEASE = Path(__file__).parent / "third_release"
-STORED = RELEASE / "stored"
-FINDING = "plans/found/history_is_linearizable_after_restart.plan"
 MEASURED_IN = "/project"
 
 
-@pytest.fixture
-def project(tmp_path):
-    return shutil.copytree(RELEASE, tmp_path / "project")
+@pytest.fixture(params=["third_release", "fourth_release"])
+def project(request, tmp_path):
+    """A copy of a release's project, without the loads that test_pinned_seeds.py runs."""
+    release = Path(__file__).parent / request.param
+    return shutil.copytree(release, tmp_path / "project", ignore=shutil.ignore_patterns("loads"))
 
 
 @pytest.fixture
@@ -37,7 +36,7 @@ def reports(project):
     for path in folder.rglob(".coverage.*"):
         with closing(sqlite3.connect(path)) as data, data:
             data.execute("UPDATE file SET path = replace(path, ?, ?)", (MEASURED_IN, str(project)))
-    for path in (*folder.rglob("sources.json"), *folder.rglob("coverage.xml")):
+    for path in (*folder.rglob("*.json"), *folder.rglob("coverage.xml")):
         path.write_text(path.read_text("utf-8").replace(MEASURED_IN, str(project)), "utf-8")
     return folder
 
@@ -51,7 +50,7 @@ def covered_lines(reports):
 
 @pytest.mark.parametrize("arguments", [(*STORED_MODULES, "generated"), ()], ids=["modules", "bare"])
 def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
-    stored = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))
+    stored = json.loads((project / "stored" / "verdicts.json").read_text(encoding="utf-8"))
 
     done = python(project, "-m", "pytest", "-q", *arguments)
 
@@ -62,7 +61,9 @@ def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
 
 
 def test_a_saved_finding_still_reproduces(project):
-    done = planc(project, "run", FINDING, "--plant", "memory_only")
+    [finding] = project.glob("plans/found/*.plan")
+
+    done = planc(project, "run", str(finding), "--plant", "memory_only")
 
     assert list(verdicts(project / "reports").values()) == ["failed"], done.stdout + done.stderr
 
@@ -81,7 +82,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
 
 
 def test_a_history_can_be_rechecked(project):
-    [path] = (STORED / "kept_reports").glob("**/scenarios/*/history.jsonl")
+    [path] = (project / "stored" / "kept_reports").glob("**/scenarios/*/history.jsonl")
 
     done = planc(project, "recheck", str(path), "--property", "linearizable")
 
