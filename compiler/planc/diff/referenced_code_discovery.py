@@ -21,6 +21,7 @@ from planc import model as m
 from planc.analysis.protobuf.imports import candidates, imported_names
 from planc.diff.stack_files import InputFilter, input_files
 from planc.model.base import Part
+from planc.python_syntax import syntax_tree
 from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
@@ -285,7 +286,7 @@ def parse_python(source: bytes | str) -> ast.Module | None:
     """Return the syntax tree of Python source, or None if it does not parse."""
     try:
         with warnings.catch_warnings(action="ignore"):
-            return ast.parse(source)
+            return syntax_tree(source)
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import ast
 
 from planc import model as m
+from planc.python_syntax import syntax_tree
 from planc.vocabulary import MEASURES
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
@@ -37,7 +38,7 @@ def evident_needs(function: str) -> tuple[str, ...]:
     """Return the needs that the runtime reads from the calls of `planc` in a test function."""
     return needs_among(
         node.attr
-        for node in ast.walk(ast.parse(function))
+        for node in ast.walk(syntax_tree(function))
         if isinstance(node, ast.Attribute) and getattr(node.value, "id", None) == "planc"
     )
 

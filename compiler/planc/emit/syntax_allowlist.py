@@ -11,6 +11,7 @@ import ast
 from collections.abc import Iterator
 
 from planc.emit.expression_lowering import RENAMED
+from planc.python_syntax import syntax_tree
 from planc.vocabulary import FAULTS, FUNCTIONS
 from planc.vocabulary.functions import SCHEMA_FILE
 from planc_vocabulary.measures import MEASURES
@@ -79,7 +80,7 @@ class ForbiddenSyntax(Exception):
 
 def require_allowed(text: str) -> None:
     """Raise an error if the module contains anything that is not on the allowlist."""
-    nodes = list(ast.walk(ast.parse(text)))
+    nodes = list(ast.walk(syntax_tree(text)))
     annotations = set(map(id, _annotations(nodes)))
     called = {id(node.func) for node in nodes if isinstance(node, ast.Call)}
     known = _bound_names(nodes)

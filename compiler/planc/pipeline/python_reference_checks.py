@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc.diagnostics import did_you_mean
+from planc.python_syntax import syntax_tree
 from planc_vocabulary.program_lookup import DRIVER_EXTRAS, find_module, install_module
 
 _DYNAMIC_MARKERS = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
@@ -50,7 +51,7 @@ class PythonReferenceChecker:
             return None
         try:
             text = file.read_text("utf-8")
-            tree = ast.parse(text)
+            tree = syntax_tree(text)
         except SyntaxError as error:
             where = f"{self._display(file)}:{error.lineno}"
             return UnresolvedReference(
@@ -69,7 +70,7 @@ class PythonReferenceChecker:
         seen.add(file)
         try:
             text = file.read_text("utf-8")
-            tree = ast.parse(text)
+            tree = syntax_tree(text)
         except (OSError, ValueError, SyntaxError, RecursionError):
             return None
         if "sys.path" in text or "importorskip" in text:

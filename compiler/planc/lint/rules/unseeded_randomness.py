@@ -19,6 +19,7 @@ from pathlib import Path, PurePosixPath
 from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
+from planc.python_syntax import syntax_tree
 from planc.source import Span
 
 MAX_MODULE_BYTES = 1024 * 1024
@@ -98,7 +99,7 @@ def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
     try:
         if path.stat().st_size > MAX_MODULE_BYTES:
             return ()
-        tree = ast.parse(path.read_bytes())
+        tree = syntax_tree(path.read_bytes())
     except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
         return ()
     names = _imported(tree)

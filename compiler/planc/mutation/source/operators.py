@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from random import Random
 
+from planc.python_syntax import syntax_tree
+
 _OPERATORS: dict[type[ast.AST], tuple[str, str]] = {
     ast.Lt: ("<", "<="),
     ast.LtE: ("<=", "<"),
@@ -64,7 +66,7 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
     """Return all mutants of the executed lines, or none if the file does not parse."""
     try:
         _, lines = _in_utf8(source)
-        tree = ast.parse(source)
+        tree = syntax_tree(source)
     except (SyntaxError, ValueError, RecursionError):
         return []
     found = []

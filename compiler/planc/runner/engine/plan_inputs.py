@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc.python_syntax import syntax_tree
 from planc_vocabulary.compose.host_access import KINDS, bound_directory
 from planc_vocabulary.compose.inputs import Input, service_inputs
 from planc_vocabulary.compose.loader import Selection, load_stack
@@ -39,7 +40,7 @@ def read_inputs(root: Path, modules: Iterable[Path]) -> PlanInputs:
             continue
         found.modules.append(module)
         found.texts.append(text := module.read_text(encoding="utf-8"))
-        for name, call in _calls(ast.parse(text)):
+        for name, call in _calls(syntax_tree(text)):
             if name == "library":
                 waiting.append(module.parent / _argument(call, 0, "path"))
             elif name == "compose":

@@ -1,0 +1,25 @@
+"""Python source can be parsed in several threads at once."""
+
+import gc
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from planc.python_syntax import syntax_tree
+
+
+def test_threads_may_switch_while_a_tree_is_built():
+    def switch_threads(phase, info):
+        time.sleep(0)
+
+    def parse_at(depth):
+        return parse_at(depth - 1) if depth else len(syntax_tree("x = [f(1)]\n" * 500).body)
+
+    gc.callbacks.append(switch_threads)
+    thresholds = gc.get_threshold()
+    gc.set_threshold(100, 1 << 20)
+    try:
+        with ThreadPoolExecutor(4) as pool:
+            assert set(pool.map(parse_at, range(8))) == {500}
+    finally:
+        gc.set_threshold(*thresholds)
+        gc.callbacks.remove(switch_threads)
