@@ -92,6 +92,7 @@ db = planc.cluster(
         mariadb.registers,
         mariadb.sessions,
     ],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(

@@ -72,6 +72,7 @@ db = planc.cluster(
         postgres.registers,
         postgres.sessions,
     ],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(

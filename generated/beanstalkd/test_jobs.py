@@ -54,6 +54,12 @@ workers = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[beanstalkd.jobs],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["at-least-once", "exactly-once"],
+        faults=["crash", "lose_unsynced", "start"],
+        workloads=["producers", "workers"],
+    ),
 )
 async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -> None:
 
@@ -92,6 +98,12 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[beanstalkd.jobs],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["at-least-once"],
+        faults=["fill_disk", "lose_unsynced", "start"],
+        workloads=["producers", "workers"],
+    ),
 )
 async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(
     s: planc.Scenario,

@@ -89,6 +89,29 @@ counters = planc.workload(
         "docker": "its limits of milliseconds need simulated time; real processes compete for the CPU",
     },
     user_code=["checks:every_read_was_written"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=[
+            "linearizable",
+            "monotonic-reads",
+            "monotonic-writes",
+            "read-your-writes",
+            "sequential",
+            "writes-follow-reads",
+        ],
+        measures=[
+            "availability",
+            "downtime",
+            "error rate",
+            "goodput",
+            "latency",
+            "send lag",
+            "share",
+            "throughput",
+        ],
+        faults=["slow"],
+        workloads=["steady"],
+    ),
 )
 async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None:
 
@@ -203,6 +226,13 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     clusters=[caches],
     timeout=60.0,
     user_code=["checks:every_read_was_written"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["linearizable", "monotonic-reads", "read-your-writes"],
+        measures=["availability", "error rate", "latency", "share"],
+        faults=["slow"],
+        workloads=["patient"],
+    ),
 )
 async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     s: planc.Scenario,
@@ -270,6 +300,12 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     "a closed-loop workload ends by itself",
     clusters=[caches],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["throughput"],
+        workloads=["closed"],
+    ),
 )
 async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
 
@@ -292,6 +328,11 @@ async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
     catches=["increments_from_zero"],
     timeout=60.0,
     user_code=["checks:twice", cache.pinger],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["counter-total"],
+        workloads=["counters"],
+    ),
 )
 async def test_increments_add_up(s: planc.Scenario) -> None:
 
@@ -309,7 +350,7 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
     await s.expect(doubled == 42)
 
     # > let pong = call pinger.ping()
-    pong = await s.call(cache.pinger, "ping")
+    pong = await s.call(cache.pinger, "ping", may_fail=True)
 
     # > expect pong == "+PONG"
     await s.expect(pong == "+PONG")
@@ -321,6 +362,7 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
     "a cache that was killed is empty",
     clusters=[caches],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["restart"]),
 )
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
 
@@ -328,7 +370,7 @@ async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
     await s.call(cache.cached, "write", "colour", "green", on=caches)
 
     # > let before = call cached.read("colour") on caches
-    before = await s.call(cache.cached, "read", "colour", on=caches)
+    before = await s.call(cache.cached, "read", "colour", on=caches, may_fail=True)
 
     # > expect before == "green"
     await s.expect(before == "green")
@@ -346,7 +388,13 @@ async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
     )
 
     # > let after = call cached.read("colour") on n1
-    after = await s.call(cache.cached, "read", "colour", on=planc.node(caches, "n1"))
+    after = await s.call(
+        cache.cached,
+        "read",
+        "colour",
+        on=planc.node(caches, "n1"),
+        may_fail=True,
+    )
 
     # > expect after == none
     await s.expect(after == None)

@@ -202,6 +202,12 @@ worker = planc.cluster(
     covers=["stk-retry", "stk-outbox", "stk-cache", "stk-reconnect"],
     catches=["retry_without_key", "no_outbox", "stale_cache", "never_reconnects"],
     user_code=[tables],
+    facts=planc.facts(
+        features=["appears", "check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition", "pause", "restart"],
+        workloads=["orders", "prices"],
+    ),
 )
 async def test_each_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,

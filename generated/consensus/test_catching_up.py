@@ -67,6 +67,12 @@ updates = planc.workload(
     covers=["con-follower-back"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
@@ -120,6 +126,12 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     covers=["con-follower-back", "con-snapshot"],
     catches=["snapshot_at_last_index"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "start"],
+        workloads=["updates"],
+    ),
 )
 async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,

@@ -46,6 +46,12 @@ registers = planc.workload(
     covers=["con-clock"],
     catches=["clock_lease"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["drift", "jump", "partition", "skew"],
+        workloads=["registers"],
+    ),
 )
 async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     s: planc.Scenario,

@@ -46,6 +46,12 @@ registers = planc.workload(
     covers=["con-split-brain"],
     catches=["stale_read", "ack_before_quorum"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     s: planc.Scenario,
@@ -83,6 +89,13 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     covers=["con-oneway"],
     catches=["no_step_down"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "recovery"],
+        faults=["bridge", "partition_one_way"],
+        workloads=["registers"],
+    ),
 )
 async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
     s: planc.Scenario,

@@ -46,6 +46,12 @@ writers = planc.workload(
     covers=["con-linear"],
     catches=["skip_fsync", "snapshot_unsynced"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["lose_unsynced", "start"],
+        workloads=["writers"],
+    ),
 )
 async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -83,6 +89,13 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
     covers=["con-minority-loss"],
     catches=["skip_fsync"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["fail_fsync", "start"],
+        workloads=["writers"],
+    ),
 )
 async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     s: planc.Scenario,

@@ -84,7 +84,12 @@ def restless_elections(target: planc.Expr) -> planc.Action:
     covers=["con-elect"],
     catches=["two_votes_per_term"],
     timeout=120.0,
-    needs=["crash", "partition", "restart", "slow"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "partition", "restart", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) -> None:
 

@@ -77,7 +77,13 @@ def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:
     covers=["con-failover"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    needs=["crash", "partition_one_way"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["crash", "partition_one_way"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     s: planc.Scenario,
@@ -118,7 +124,13 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     covers=["con-elect-load"],
     catches=["ack_before_quorum"],
     timeout=120.0,
-    needs=["crash", "partition_one_way"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "error rate", "recovery"],
+        faults=["crash", "partition_one_way"],
+        workloads=["registers"],
+    ),
 )
 async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> None:
 
@@ -157,6 +169,7 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
     covers=["con-failover"],
     catches=["read_before_first_commit"],
     timeout=120.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
     s: planc.Scenario,
@@ -183,7 +196,13 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
         # > let seen = call kv.read("colour") on leader(store)
-        seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))
+        seen = await s.call(
+            raft.kv,
+            "read",
+            "colour",
+            on=planc.leader(store),
+            may_fail=True,
+        )
 
         # > expect seen == "shade {round}"
         await s.expect(seen == planc.text("shade ", round_))

@@ -38,6 +38,10 @@ store = planc.cluster(
     timeout=300.0,
     seed=1,
     idle_faults=True,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "isolate", "partition", "slow", "start"],
+    ),
 )
 async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     s: planc.Scenario,
@@ -97,6 +101,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
+        may_fail=True,
     )
 
     # > expect refused.status == 503

@@ -37,6 +37,10 @@ store = planc.cluster(
     catches=["delayed_reply_accepted"],
     timeout=300.0,
     idle_faults=True,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "isolate", "partition", "partition_one_way", "slow", "start"],
+    ),
 )
 async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,
@@ -103,6 +107,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
             json=planc.record({"value": planc.text("red ", entry)}),
             timeout=3.0,
+            may_fail=True,
         )
 
         # > expect unanswered.status == 503
@@ -193,6 +198,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "blue"},
         timeout=3.0,
+        may_fail=True,
     )
 
     # > expect refused.status == 503

@@ -67,6 +67,12 @@ contended = planc.workload(
     covers=["con-lifecycle"],
     catches=["forget_term"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["start", "stop"],
+        workloads=["light"],
+    ),
 )
 async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     s: planc.Scenario,
@@ -121,6 +127,12 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     covers=["con-single"],
     catches=["cas_ignores_old"],
     timeout=30.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        workloads=["contended"],
+    ),
 )
 async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     s: planc.Scenario,
@@ -150,6 +162,10 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     covers=["con-size"],
     catches=["ack_before_quorum"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        faults=["crash", "partition", "start"],
+    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -206,6 +222,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
+        may_fail=True,
     )
 
     # > expect refused.status != 200
@@ -218,7 +235,13 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)
 
     # > let seen = call kv.read("colour") on leader(sized)
-    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(sized))
+    seen = await s.call(
+        raft.kv,
+        "read",
+        "colour",
+        on=planc.leader(sized),
+        may_fail=True,
+    )
 
     # > expect seen == "blue"
     await s.expect(seen == "blue")

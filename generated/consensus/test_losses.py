@@ -60,6 +60,13 @@ roaming = planc.workload(
     covers=["con-minority-loss"],
     catches=["vote_for_outdated_log"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "recovery"],
+        faults=["crash", "partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
 
@@ -134,6 +141,13 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
     covers=["con-majority-loss"],
     catches=["ack_before_quorum"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["goodput", "recovery"],
+        faults=["crash"],
+        workloads=["roaming"],
+    ),
 )
 async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
     s: planc.Scenario,

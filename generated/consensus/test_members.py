@@ -51,6 +51,13 @@ registers = planc.workload(
     covers=["con-reconfigure"],
     catches=["membership_old_majority"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["partition", "start"],
+        workloads=["registers"],
+    ),
 )
 async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     s: planc.Scenario,

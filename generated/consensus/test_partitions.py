@@ -66,6 +66,13 @@ registers_of_four = planc.workload(
     covers=["con-split-brain"],
     catches=["ack_before_quorum"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["goodput", "recovery"],
+        faults=["partition"],
+        workloads=["registers_of_four"],
+    ),
 )
 async def test_in_an_even_split_neither_half_acknowledges_a_write(
     s: planc.Scenario,
@@ -115,6 +122,13 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
     covers=["con-partition"],
     catches=["ack_before_quorum"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     s: planc.Scenario,
@@ -166,6 +180,7 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     covers=["con-leader-back"],
     catches=["no_step_down"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["partition"]),
 )
 async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     s: planc.Scenario,
@@ -189,6 +204,7 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
+        may_fail=True,
     )
 
     # > expect refused.status == 503 or refused.status == 421
@@ -218,13 +234,13 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let colour = call admin.peek("colour") on n
-        colour = await s.call(raft.admin, "peek", "colour", on=n)
+        colour = await s.call(raft.admin, "peek", "colour", on=n, may_fail=True)
 
         # > let shape = call admin.peek("shape") on n
-        shape = await s.call(raft.admin, "peek", "shape", on=n)
+        shape = await s.call(raft.admin, "peek", "shape", on=n, may_fail=True)
 
         # > let size = call admin.peek("size") on n
-        size = await s.call(raft.admin, "peek", "size", on=n)
+        size = await s.call(raft.admin, "peek", "size", on=n, may_fail=True)
 
         # > expect colour == "green"
         await s.expect(colour == "green")

@@ -47,6 +47,13 @@ registers = planc.workload(
     covers=["con-failover", "con-pause", "con-lifecycle"],
     catches=["cas_ignores_old"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["crash", "pause", "restart"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     s: planc.Scenario,

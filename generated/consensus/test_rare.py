@@ -46,6 +46,12 @@ registers = planc.workload(
     covers=["con-elect", "con-consistent"],
     catches=["truncate_without_conflict", "commit_past_match"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 

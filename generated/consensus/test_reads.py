@@ -75,6 +75,12 @@ busy = planc.workload(
     covers=["con-stale"],
     catches=["ack_before_quorum"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["weak_reads"],
+    ),
 )
 async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
 
@@ -114,6 +120,12 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
     covers=["con-stale"],
     catches=["stale_read"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     s: planc.Scenario,
@@ -139,6 +151,12 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     covers=["con-pause"],
     catches=["resume_serves_reads"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition", "pause", "slow"],
+        workloads=["busy"],
+    ),
 )
 async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     s: planc.Scenario,

@@ -45,6 +45,10 @@ writers = planc.workload(
     covers=["con-replicate"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["partition", "restart"],
+    ),
 )
 async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     s: planc.Scenario,
@@ -62,7 +66,7 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let seen = call admin.peek("first") on n
-        seen = await s.call(raft.admin, "peek", "first", on=n)
+        seen = await s.call(raft.admin, "peek", "first", on=n, may_fail=True)
 
         # > expect seen == "one"
         await s.expect(seen == "one")
@@ -106,13 +110,13 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let first = call admin.peek("first") on n
-        first = await s.call(raft.admin, "peek", "first", on=n)
+        first = await s.call(raft.admin, "peek", "first", on=n, may_fail=True)
 
         # > let second = call admin.peek("second") on n
-        second = await s.call(raft.admin, "peek", "second", on=n)
+        second = await s.call(raft.admin, "peek", "second", on=n, may_fail=True)
 
         # > let third = call admin.peek("third") on n
-        third = await s.call(raft.admin, "peek", "third", on=n)
+        third = await s.call(raft.admin, "peek", "third", on=n, may_fail=True)
 
         # > expect first == "two"
         await s.expect(first == "two")
@@ -132,6 +136,11 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     covers=["con-consistent"],
     catches=["applies_uncommitted"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["isolate", "partition"],
+        workloads=["writers"],
+    ),
 )
 async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,

@@ -55,6 +55,12 @@ registers = planc.workload(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["latency", "throughput"],
+        faults=["slow"],
+        workloads=["registers"],
+    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -103,6 +109,12 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
+    facts=planc.facts(
+        features=["check", "expectation", "find largest"],
+        measures=["latency", "throughput"],
+        faults=["slow", "start"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,

@@ -62,6 +62,12 @@ patient = planc.workload(
     covers=["con-snapshot"],
     catches=["snapshot_drops_tail", "snapshot_at_last_index"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "restart"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     s: planc.Scenario,
@@ -128,6 +134,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     covers=["con-snapshot"],
     catches=["snapshot_without_members"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     s: planc.Scenario,
@@ -175,7 +182,13 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     await s.expect(planc.len_(planc.status_of(planc.leader(store))["members"]) == 2)
 
     # > let seen = call kv.read("colour") on leader(store)
-    seen = await s.call(raft.kv, "read", "colour", on=planc.leader(store))
+    seen = await s.call(
+        raft.kv,
+        "read",
+        "colour",
+        on=planc.leader(store),
+        may_fail=True,
+    )
 
     # > expect seen == "green"
     await s.expect(seen == "green")
@@ -189,6 +202,12 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     covers=["con-snapshot"],
     catches=["lost_snapshot_dedup", "no_dedup"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition_one_way", "restart"],
+        workloads=["patient"],
+    ),
 )
 async def test_retried_requests_are_applied_once_even_across_snapshots(
     s: planc.Scenario,

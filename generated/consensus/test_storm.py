@@ -47,7 +47,12 @@ registers = planc.workload(
     covers=["con-linear"],
     catches=["stale_read", "ack_before_quorum"],
     timeout=120.0,
-    needs=["crash", "drop", "isolate", "partition", "pause", "skew", "slow"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "drop", "isolate", "partition", "pause", "skew", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_history_is_linearizable_under_a_random_schedule_of(
     s: planc.Scenario,

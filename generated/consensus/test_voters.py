@@ -35,6 +35,20 @@ trio = planc.cluster(
     covers=["con-elect"],
     catches=["forget_vote"],
     timeout=180.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=[
+            "crash",
+            "cut",
+            "partition",
+            "partition_one_way",
+            "pause",
+            "refuse",
+            "resume",
+            "slow",
+            "start",
+        ],
+    ),
 )
 async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     s: planc.Scenario,
@@ -94,6 +108,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
         planc.text(planc.url(early, "http"), "/kv/colour"),
         json={"value": "red"},
         timeout=3.0,
+        may_fail=True,
     )
 
     # > expect unanswered.status == 503

@@ -42,6 +42,11 @@ traffic = planc.workload(
     "reads see the latest write",
     clusters=[store],
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        workloads=["traffic"],
+    ),
 )
 async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
 
@@ -60,6 +65,12 @@ async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
     clusters=[store],
     catches=["lazy_log"],
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["traffic"],
+    ),
 )
 async def test_a_crash_loses_no_acknowledged_write(s: planc.Scenario) -> None:
 

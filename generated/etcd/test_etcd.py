@@ -52,6 +52,13 @@ registers = planc.workload(
     catches=["slow_election", "separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -85,6 +92,13 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["restart"],
+        workloads=["registers"],
+    ),
 )
 async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> None:
 
@@ -118,6 +132,12 @@ async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> N
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["pause"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_paused_past_the_election_timeout(
     s: planc.Scenario,

@@ -52,6 +52,13 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
 
@@ -92,6 +99,13 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["drop"],
+        workloads=["registers"],
+    ),
 )
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
 

@@ -52,6 +52,13 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["skew"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
 
@@ -81,6 +88,13 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["latency"],
+        faults=["slow_disk"],
+        workloads=["registers"],
+    ),
 )
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
 
@@ -128,6 +142,12 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["fail_fsync", "start"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     s: planc.Scenario,
@@ -166,6 +186,12 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["exhaust_files"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_leader_without_free_file_descriptors_still_serves(
     s: planc.Scenario,

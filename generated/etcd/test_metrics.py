@@ -51,6 +51,12 @@ registers = planc.workload(
     catches=["slow_election"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["availability over time", "metric"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
 

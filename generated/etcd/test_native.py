@@ -223,6 +223,7 @@ watched = planc.workload(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     s: planc.Scenario,
@@ -240,13 +241,24 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > let first = call kv.read("colour") on n2
-    first = await s.call(etcd.kv, "read", "colour", on=planc.node(store, "n2"))
+    first = await s.call(
+        etcd.kv,
+        "read",
+        "colour",
+        on=planc.node(store, "n2"),
+        may_fail=True,
+    )
 
     # > call kv.write("colour", "grün") on n2
     await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))
 
     # > let revision = call admin.revision() on n2
-    revision = await s.call(etcd.admin, "revision", on=planc.node(store, "n2"))
+    revision = await s.call(
+        etcd.admin,
+        "revision",
+        on=planc.node(store, "n2"),
+        may_fail=True,
+    )
 
     # > expect first == "red"
     await s.expect(first == "red")
@@ -302,6 +314,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     catches=["separate_clusters"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation", "on port"], faults=["isolate"]),
 )
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
@@ -362,6 +375,12 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history", "on port"],
+        properties=["linearizable"],
+        faults=["isolate", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
 
@@ -404,6 +423,12 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
     catches=["separate_clusters"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "on port"],
+        properties=["watch-complete"],
+        faults=["crash", "isolate"],
+        workloads=["watched"],
+    ),
 )
 async def test_watches_deliver_every_write_in_order_while_members_fail(
     s: planc.Scenario,

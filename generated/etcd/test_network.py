@@ -66,6 +66,12 @@ hearsay = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -104,6 +110,12 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition_one_way"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     s: planc.Scenario,
@@ -147,6 +159,13 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["bridge"],
+        workloads=["registers"],
+    ),
 )
 async def test_two_members_are_connected_only_through_the_third(
     s: planc.Scenario,
@@ -181,6 +200,12 @@ async def test_two_members_are_connected_only_through_the_third(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["hearsay"],
+    ),
 )
 async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,

@@ -51,6 +51,12 @@ registers = planc.workload(
     catches=["no_fsync"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["lose_unsynced", "start"],
+        workloads=["registers"],
+    ),
 )
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -90,6 +96,12 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["fill_disk"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
 

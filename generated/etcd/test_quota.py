@@ -64,6 +64,12 @@ registers = planc.workload(
     catches=["no_quota"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        workloads=["bulk", "registers"],
+    ),
 )
 async def test_writes_are_refused_until_an_operator_frees_space(
     s: planc.Scenario,
@@ -86,6 +92,7 @@ async def test_writes_are_refused_until_an_operator_frees_space(
         "POST",
         planc.text(planc.url(planc.node(store, "n1"), "client"), "/v3/kv/put"),
         json=planc.record({"key": planc.base64("k"), "value": planc.base64("v")}),
+        may_fail=True,
     )
 
     # > expect refused.status != 200
@@ -98,7 +105,12 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))
 
     # > let newest = call admin.revision() on n1
-    newest = await s.call(etcd.admin, "revision", on=planc.node(store, "n1"))
+    newest = await s.call(
+        etcd.admin,
+        "revision",
+        on=planc.node(store, "n1"),
+        may_fail=True,
+    )
 
     # > call admin.compact(newest) on n1
     await s.call(etcd.admin, "compact", newest, on=planc.node(store, "n1"))

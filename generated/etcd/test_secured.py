@@ -48,6 +48,12 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     s: planc.Scenario,
@@ -81,19 +87,25 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     # > for asked in nodes(store) {
     for asked in await s.each(planc.nodes_of(store)):
         # > let nobody = call stranger.read("k1") on asked
-        nobody = await s.call(secured_etcd.stranger, "read", "k1", on=asked)
+        nobody = await s.call(
+            secured_etcd.stranger,
+            "read",
+            "k1",
+            on=asked,
+            may_fail=True,
+        )
 
         # > expect nobody.error == "400"
         await s.expect(nobody["error"] == "400")
 
     # > let elsewhere = call kv.read("zoo")
-    elsewhere = await s.call(secured_etcd.kv, "read", "zoo")
+    elsewhere = await s.call(secured_etcd.kv, "read", "zoo", may_fail=True)
 
     # > expect elsewhere.error == "403"
     await s.expect(elsewhere["error"] == "403")
 
     # > let old = call latecomer.read("k1")
-    old = await s.call(secured_etcd.latecomer, "read", "k1")
+    old = await s.call(secured_etcd.latecomer, "read", "k1", may_fail=True)
 
     # > expect old.error contains "does not speak this version of TLS"
     await s.expect(planc.contains(old["error"], "does not speak this version of TLS"))
@@ -112,6 +124,7 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     catches=["client_certs_optional"],
     timeout=20.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> None:
 
@@ -123,13 +136,13 @@ async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> 
     )
 
     # > let known = call member.read("k1") on strict
-    known = await s.call(secured_etcd.member, "read", "k1", on=strict)
+    known = await s.call(secured_etcd.member, "read", "k1", on=strict, may_fail=True)
 
     # > expect known.outcome == "ok"
     await s.expect(known["outcome"] == "ok")
 
     # > let nobody = call stranger.read("k1")
-    nobody = await s.call(secured_etcd.stranger, "read", "k1")
+    nobody = await s.call(secured_etcd.stranger, "read", "k1", may_fail=True)
 
     # > expect nobody.error contains "the server wants a certificate"
     await s.expect(planc.contains(nobody["error"], "the server wants a certificate"))

@@ -52,6 +52,12 @@ registers = planc.workload(
     catches=["commits_each_write"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["latency", "throughput"],
+        faults=["slow_disk"],
+        workloads=["registers"],
+    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -93,6 +99,12 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     catches=["commits_each_write"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "find largest"],
+        measures=["latency", "throughput"],
+        faults=["crash", "slow", "slow_disk", "start"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,

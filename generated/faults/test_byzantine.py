@@ -49,6 +49,10 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:
     clusters=[jury],
     catches=["trusts_last_juror"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["equivocate", "lie", "replay"],
+    ),
 )
 async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     s: planc.Scenario,
@@ -58,7 +62,12 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     await s.do(planc.lie(planc.node(jury, "west2")))
 
     # > let first_verdict = call clerk.verdict() on jury.east1
-    first_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+    first_verdict = await s.call(
+        jury_2.clerk,
+        "verdict",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect first_verdict == 42
     await s.expect(first_verdict == 42)
@@ -73,7 +82,12 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     await s.do(planc.equivocate(planc.node(jury, "west2")))
 
     # > let second_verdict = call clerk.verdict() on jury.east1
-    second_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+    second_verdict = await s.call(
+        jury_2.clerk,
+        "verdict",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect second_verdict == 42
     await s.expect(second_verdict == 42)
@@ -85,7 +99,12 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     await s.do(planc.replay(planc.node(jury, "west2")))
 
     # > let third_verdict = call clerk.verdict() on jury.east1
-    third_verdict = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+    third_verdict = await s.call(
+        jury_2.clerk,
+        "verdict",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect third_verdict == 42
     await s.expect(third_verdict == 42)
@@ -103,7 +122,17 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     "a silent juror does not block the decision",
     clusters=[jury],
     timeout=60.0,
-    needs=["corrupt_messages", "equivocate", "isolate", "lie", "replay", "silence"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=[
+            "corrupt_messages",
+            "equivocate",
+            "isolate",
+            "lie",
+            "replay",
+            "silence",
+        ],
+    ),
 )
 async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> None:
 
@@ -111,7 +140,12 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     await s.do(planc.silence(planc.node(jury, "west1")))
 
     # > let heard = call clerk.heard() on jury.east1
-    heard = await s.call(jury_2.clerk, "heard", on=planc.node(jury, "east1"))
+    heard = await s.call(
+        jury_2.clerk,
+        "heard",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect heard == 3
     await s.expect(heard == 3)
@@ -126,7 +160,12 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     await s.do(planc.isolate(planc.zone("west", jury)))
 
     # > let alone = call clerk.verdict() on jury.east1
-    alone = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+    alone = await s.call(
+        jury_2.clerk,
+        "verdict",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect alone == none
     await s.expect(alone == None)
@@ -138,7 +177,12 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     await s.do(one_is_dishonest(planc.node(jury, "east2")))
 
     # > let again = call clerk.verdict() on jury.east1
-    again = await s.call(jury_2.clerk, "verdict", on=planc.node(jury, "east1"))
+    again = await s.call(
+        jury_2.clerk,
+        "verdict",
+        on=planc.node(jury, "east1"),
+        may_fail=True,
+    )
 
     # > expect again == 42
     await s.expect(again == 42)
@@ -150,7 +194,7 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     "a juror is heard again after a recess",
     clusters=[jury],
     timeout=60.0,
-    needs=["inject_hook"],
+    facts=planc.facts(features=["check", "expectation"], faults=["inject_hook"]),
 )
 async def test_a_juror_is_heard_again_after_a_recess(s: planc.Scenario) -> None:
 

@@ -66,6 +66,12 @@ desks = planc.cluster(
     "node faults",
     clusters=[store],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "pause", "restart", "resume", "start", "stop"],
+        workloads=["registers"],
+    ),
 )
 async def test_node_faults(s: planc.Scenario) -> None:
 
@@ -127,6 +133,26 @@ async def test_node_faults(s: planc.Scenario) -> None:
     "network faults",
     clusters=[store],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=[
+            "bridge",
+            "corrupt",
+            "cut",
+            "drop",
+            "duplicate",
+            "flap",
+            "isolate",
+            "limit",
+            "partition",
+            "partition_one_way",
+            "refuse",
+            "reorder",
+            "slow",
+        ],
+        workloads=["registers"],
+    ),
 )
 async def test_network_faults(s: planc.Scenario) -> None:
 
@@ -279,6 +305,23 @@ async def test_network_faults(s: planc.Scenario) -> None:
     "clock and disk faults",
     clusters=[store],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=[
+            "crash",
+            "drift",
+            "fail_fsync",
+            "fill_disk",
+            "jump",
+            "lose_unsynced",
+            "skew",
+            "slow_disk",
+            "start",
+            "throttle_cpu",
+        ],
+        workloads=["registers"],
+    ),
 )
 async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
 
@@ -358,6 +401,7 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
     PLAN,
     "name resolution fails",
     clusters=[desks],
+    facts=planc.facts(features=["check", "expectation"], faults=["fail_names"]),
 )
 async def test_name_resolution_fails(s: planc.Scenario) -> None:
 
@@ -367,6 +411,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
+        may_fail=True,
     )
 
     # > fail names of desks.desk1
@@ -378,6 +423,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
+        may_fail=True,
     )
 
     # > let elsewhere = call caller.find("desk2") on desks.desk2
@@ -386,6 +432,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
         "find",
         "desk2",
         on=planc.node(desks, "desk2"),
+        may_fail=True,
     )
 
     # > heal desks.desk1
@@ -397,6 +444,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
         "find",
         "desk2",
         on=planc.node(desks, "desk1"),
+        may_fail=True,
     )
 
     # > expect meanwhile.outcome == "fail"
@@ -416,6 +464,11 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     clusters=[store],
     timeout=60.0,
     skip_on={"local": "its nodes use the disk of the host"},
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["crash", "flip_bits"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
 

@@ -59,6 +59,12 @@ refusable_traders = planc.workload(
     covers=["ft-breaker", "ft-recovery-policy"],
     catches=["no_half_open_limit"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate"],
+        faults=["pause"],
+        workloads=["traders"],
+    ),
 )
 async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     s: planc.Scenario,
@@ -112,6 +118,11 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     covers=["ft-recovery-policy"],
     catches=["no_backoff"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        faults=["crash"],
+        workloads=["traders"],
+    ),
 )
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
@@ -147,6 +158,12 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     covers=["ft-recovery-policy"],
     catches=["no_ramp_up"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["goodput"],
+        faults=["pause"],
+        workloads=["traders"],
+    ),
 )
 async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
@@ -200,6 +217,12 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     covers=["ft-recovery-policy"],
     catches=["probes_with_requests"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["error rate", "latency"],
+        faults=["pause"],
+        workloads=["refusable_traders", "traders"],
+    ),
 )
 async def test_with_health_checks_a_service_returns_without_a_trial_request(
     s: planc.Scenario,

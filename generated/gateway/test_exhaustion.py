@@ -56,6 +56,7 @@ readers = planc.workload(
     covers=["ft-exhaustion"],
     catches=["audit_sequence_gap"],
     timeout=30.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["fill_disk"]),
 )
 async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     s: planc.Scenario,
@@ -89,7 +90,7 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     )
 
     # > let entries = call operator.entries()
-    entries = await s.call(gateway.operator, "entries")
+    entries = await s.call(gateway.operator, "entries", may_fail=True)
 
     # > expect len(entries) == 2 and entries[1].action == "read"
     await s.expect(planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"))
@@ -103,6 +104,13 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     covers=["ft-exhaustion"],
     catches=["open_error_as_missing"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["error rate"],
+        faults=["exhaust_files", "restart", "throttle_cpu"],
+        workloads=["readers", "writers"],
+    ),
 )
 async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     s: planc.Scenario,
@@ -158,6 +166,7 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     catches=["leaks_report_slots"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["limit_memory"]),
 )
 async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
     s: planc.Scenario,

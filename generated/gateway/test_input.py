@@ -47,11 +47,12 @@ document = planc.let(
     covers=["sec-input"],
     catches=["blank_title_crash"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> None:
 
     # > let who = call door.enter("admin")
-    who = await s.call(gateway.door, "enter", "admin")
+    who = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > for paper in 100 values like document {
     async for trial in s.generated("paper", 100, like=document):
@@ -62,6 +63,7 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
+                may_fail=True,
             )
 
             # > expect kept.status == 200
@@ -79,13 +81,14 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
     covers=["sec-input"],
     catches=["leaks_internals"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_an_invalid_document_is_rejected_without_leaking_internals(
     s: planc.Scenario,
 ) -> None:
 
     # > let who = call door.enter("admin")
-    who = await s.call(gateway.door, "enter", "admin")
+    who = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > for paper in 200 values unlike document {
     async for trial in s.generated("paper", 200, unlike=document):
@@ -96,6 +99,7 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
                 planc.text(planc.url(gate, "http"), "/documents/a"),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json=paper,
+                may_fail=True,
             )
 
             # > expect refused.status == 422
@@ -117,6 +121,7 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
     covers=["sec-input"],
     catches=["leaks_internals"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_malformed_token_or_path_causes_a_server_error(
     s: planc.Scenario,
@@ -149,6 +154,7 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
                 "POST",
                 planc.text(planc.url(gate, "http"), "/login"),
                 body=planc.text(body),
+                may_fail=True,
             )
 
             # > expect refused.status == 422

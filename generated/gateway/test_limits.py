@@ -76,6 +76,11 @@ many_reports = planc.workload(
     covers=["sec-rate-limit"],
     catches=["shared_rate_limit", "limit_per_connection"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["error rate", "goodput"],
+        workloads=["greedy", "modest"],
+    ),
 )
 async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     s: planc.Scenario,
@@ -105,6 +110,11 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     catches=["unbounded_queue"],
     timeout=60.0,
     units={"load": "/s"},
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["goodput", "latency"],
+        workloads=["reports"],
+    ),
 )
 # ^
 @planc.for_values("load", [25.0, 50.0, 100.0])
@@ -132,6 +142,12 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     covers=["ft-cascade"],
     catches=["unbounded_queue"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["goodput", "latency"],
+        faults=["crash"],
+        workloads=["many_reports"],
+    ),
 )
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:
 

@@ -42,6 +42,7 @@ gate = planc.cluster(
     covers=["sec-rbac"],
     catches=["writers_can_delete"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -71,7 +72,7 @@ async def test_in_read_write_delete(
     await s.call(gateway.archive, "write", planc.text(folder, "/plan"), "a plan")
 
     # > let who = call door.enter(role)
-    who = await s.call(gateway.door, "enter", role)
+    who = await s.call(gateway.door, "enter", role, may_fail=True)
 
     # > let paper = "{url(gate, http)}/documents/{folder}/plan"
     paper = s.let(
@@ -125,6 +126,7 @@ async def test_in_read_write_delete(
     covers=["sec-rbac"],
     catches=["reads_without_token"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_request_without_a_token_is_rejected_without_details(
     s: planc.Scenario,
@@ -134,6 +136,7 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/public/plan"),
+        may_fail=True,
     )
 
     # > expect reply.status == 401
@@ -156,6 +159,7 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     covers=["sec-inherit"],
     catches=["folder_prefix_match"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -179,13 +183,14 @@ async def test_a_reader_of_projects_apollo_gets_for(
     await s.call(gateway.archive, "write", path, "a plan")
 
     # > let engineer = call door.enter("engineer")
-    engineer = await s.call(gateway.door, "enter", "engineer")
+    engineer = await s.call(gateway.door, "enter", "engineer", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/{path}" header Auth...
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/", path),
         headers={"Authorization": planc.text("Bearer ", engineer["token"])},
+        may_fail=True,
     )
 
     # > expect reply.status == status
@@ -200,13 +205,14 @@ async def test_a_reader_of_projects_apollo_gets_for(
     covers=["sec-tenant"],
     catches=["cache_without_tenant"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     s: planc.Scenario,
 ) -> None:
 
     # > let rival = call door.enter("rival")
-    rival = await s.call(gateway.door, "enter", "rival")
+    rival = await s.call(gateway.door, "enter", "rival", may_fail=True)
 
     # > for path in ["plan", "public/plan", "projects/apollo/plan", "payroll/...
     for path in await s.each(
@@ -262,6 +268,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     catches=["window_ends_at_midnight"],
     timeout=20.0,
     user_code=["clock:seconds_until"],
+    facts=planc.facts(features=["check", "expectation", "python"], faults=["skew"]),
 )
 # ^
 @planc.cases(
@@ -289,13 +296,14 @@ async def test_the_night_guard_reads_at_o_clock(
     await s.do(planc.skew(gate, ahead))
 
     # > let watchman = call door.enter("watchman")
-    watchman = await s.call(gateway.door, "enter", "watchman")
+    watchman = await s.call(gateway.door, "enter", "watchman", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", watchman["token"])},
+        may_fail=True,
     )
 
     # > expect reply.status == status
@@ -309,6 +317,7 @@ async def test_the_night_guard_reads_at_o_clock(
     covers=["sec-conditional"],
     catches=["trusts_forwarded_header"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_salaries_are_readable_only_from_the_office_network(
     s: planc.Scenario,
@@ -331,7 +340,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
     await s.call(gateway.archive, "write", "payroll/may", "salaries")
 
     # > let who = call door.enter("clerk")
-    who = await s.call(gateway.door, "enter", "clerk")
+    who = await s.call(gateway.door, "enter", "clerk", may_fail=True)
 
     # > let paper = "{endpoint(gate, http)}/documents/payroll/may"
     paper = s.let(
@@ -371,6 +380,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
             "Authorization": planc.text("Bearer ", who["token"]),
             "X-Forwarded-For": planc.text(planc.node(payroll, "n1")["ip"]),
         },
+        may_fail=True,
     )
 
     # > expect claim.status == 403

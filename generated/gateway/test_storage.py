@@ -48,6 +48,7 @@ visitors = planc.workload(
     catches=["unencrypted_drafts"],
     timeout=20.0,
     user_code=["seals:unreadable"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_nothing_on_the_disk_can_be_read_without_the_key(
     s: planc.Scenario,
@@ -79,6 +80,10 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     covers=["sec-at-rest"],
     catches=["no_integrity_check"],
     timeout=20.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "flip_bits", "start"],
+    ),
 )
 async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     s: planc.Scenario,
@@ -105,13 +110,14 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     )
 
     # > let admin = call door.enter("admin")
-    admin = await s.call(gateway.door, "enter", "admin")
+    admin = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
         headers={"Authorization": planc.text("Bearer ", admin["token"])},
+        may_fail=True,
     )
 
     # > expect reply.json.error == "this document is damaged"
@@ -127,6 +133,11 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     catches=["audit_not_synced", "refusals_not_audited"],
     timeout=60.0,
     user_code=["audits:complete"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["lose_unsynced"],
+        workloads=["visitors"],
+    ),
 )
 async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     s: planc.Scenario,
@@ -149,7 +160,7 @@ async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     )
 
     # > let entries = call operator.entries()
-    entries = await s.call(gateway.operator, "entries")
+    entries = await s.call(gateway.operator, "entries", may_fail=True)
 
     # > expect python "audits:complete"(history, entries)
     await s.expect(planc.python("audits:complete", planc.history(), entries))

@@ -47,6 +47,7 @@ callers = planc.workload(
     covers=["sec-tls"],
     catches=["accepts_old_tls"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
     s: planc.Scenario,
@@ -74,6 +75,7 @@ async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
     covers=["sec-tls"],
     catches=["certificate_optional"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_only_clients_with_a_valid_certificate_are_accepted(
     s: planc.Scenario,
@@ -102,8 +104,13 @@ async def test_only_clients_with_a_valid_certificate_are_accepted(
     covers=["sec-rotate"],
     catches=["no_certificate_reload"],
     timeout=40.0,
-    needs=["signal"],
     user_code=["certificates:shown_by"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        measures=["error rate"],
+        faults=["signal"],
+        workloads=["callers"],
+    ),
 )
 async def test_the_certificate_changes_under_load_and_no_request_fails(
     s: planc.Scenario,

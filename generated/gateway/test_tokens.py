@@ -45,13 +45,14 @@ editors = planc.workload(
     covers=["sec-jwt"],
     catches=["no_expiry_check"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["jump"]),
 )
 async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     s: planc.Scenario,
 ) -> None:
 
     # > let first = call door.enter("admin")
-    first = await s.call(gateway.door, "enter", "admin")
+    first = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
     await s.expect(
@@ -96,7 +97,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     )
 
     # > let second = call door.renew(first.refresh)
-    second = await s.call(gateway.door, "renew", first["refresh"])
+    second = await s.call(gateway.door, "renew", first["refresh"], may_fail=True)
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
     await s.expect(
@@ -123,6 +124,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     catches=["accepts_unsigned_tokens"],
     timeout=20.0,
     user_code=["forgery:token"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 # ^
 @planc.cases(
@@ -139,7 +141,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
 async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> None:
 
     # > let good = call door.enter("editor")
-    good = await s.call(gateway.door, "enter", "editor")
+    good = await s.call(gateway.door, "enter", "editor", may_fail=True)
 
     # > let bad = python "forgery:token"(good, flaw)
     bad = await s.python("forgery:token", good, flaw)
@@ -149,6 +151,7 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
         "GET",
         planc.text(planc.url(gate, "http"), "/audit"),
         headers={"Authorization": planc.text("Bearer ", bad)},
+        may_fail=True,
     )
 
     # > expect reply.status == 401
@@ -163,13 +166,19 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
     covers=["sec-rotate"],
     catches=["drops_old_key", "keeps_old_keys"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate"],
+        faults=["jump"],
+        workloads=["editors"],
+    ),
 )
 async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
     s: planc.Scenario,
 ) -> None:
 
     # > let old = call door.enter("admin")
-    old = await s.call(gateway.door, "enter", "admin")
+    old = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > run editors for 3s {
     async with s.run(editors, seconds=3.0) as run:

@@ -54,6 +54,12 @@ followed = planc.workload(
     "conditional puts are atomic, and a crash loses no write",
     clusters=[store],
     catches=["racy_compare", "no_journal"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     s: planc.Scenario,
@@ -80,6 +86,7 @@ async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     "a watch replays the changes of its key",
     clusters=[store],
     catches=["no_replay"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None:
 
@@ -107,6 +114,12 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
     "subscribers resume after a crash and a lost connection",
     clusters=[store],
     catches=["no_replay"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["watch-complete"],
+        faults=["crash", "cut"],
+        workloads=["followed"],
+    ),
 )
 async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
     s: planc.Scenario,

@@ -45,6 +45,13 @@ business = planc.workload(
     clusters=[branch],
     catches=["unlocked_transfers", "reads_mid_transfer"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["bank-total"],
+        measures=["availability", "goodput"],
+        faults=["pause", "slow"],
+        workloads=["business"],
+    ),
 )
 async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
 

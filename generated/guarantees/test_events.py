@@ -52,6 +52,12 @@ watchers = planc.workload(
     catches=["forgets_events", "repeats_last_event", "newest_first"],
     timeout=60.0,
     user_code=[events.watcher],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["watch-complete", "watch-ordered"],
+        faults=["pause", "slow"],
+        workloads=["watchers", "writers"],
+    ),
 )
 async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) -> None:
 

@@ -54,6 +54,12 @@ writers = planc.workload(
     clusters=[house],
     catches=["resets_tokens", "accepts_old_tokens"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["fenced"],
+        faults=["pause"],
+        workloads=["doors", "writers"],
+    ),
 )
 async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
     s: planc.Scenario,

@@ -56,6 +56,13 @@ liking = planc.workload(
     clusters=[circle],
     catches=["overwrites_on_gossip", "no_retry"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["replicas-equal", "set-total"],
+        measures=["availability over time"],
+        faults=["partition"],
+        workloads=["labelling"],
+    ),
 )
 async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     s: planc.Scenario,
@@ -94,6 +101,12 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     clusters=[circle],
     catches=["counts_duplicates", "no_retry"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["counter-total", "replicas-equal"],
+        faults=["partition"],
+        workloads=["liking"],
+    ),
 )
 async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
 

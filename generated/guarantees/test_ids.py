@@ -40,6 +40,12 @@ numbering = planc.workload(
     clusters=[office],
     catches=["same_node_number", "reuses_timestamps"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["unique-ids"],
+        faults=["jump"],
+        workloads=["numbering"],
+    ),
 )
 async def test_ids_are_unique_without_coordination_between_nodes(
     s: planc.Scenario,

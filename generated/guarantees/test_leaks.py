@@ -42,6 +42,11 @@ visits = planc.workload(
     catches=["leaks_memory", "leaves_files_open"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["memory growth", "open files growth"],
+        workloads=["visits"],
+    ),
 )
 async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s: planc.Scenario,

@@ -44,6 +44,12 @@ doors = planc.workload(
     clusters=[house],
     catches=["racy_grant", "no_owner_check"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable", "mutually-exclusive"],
+        faults=["pause", "slow"],
+        workloads=["doors"],
+    ),
 )
 async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -> None:
 
@@ -77,6 +83,7 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
     clusters=[house],
     catches=["wall_clock_leases"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["jump"]),
 )
 async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     s: planc.Scenario,
@@ -89,7 +96,15 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     await s.do(planc.jump(planc.node(house, "n1"), planc.quantity("1h")))
 
     # > let second = call keys.acquire("door", "ben", 10) on house
-    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)
+    second = await s.call(
+        locks.keys,
+        "acquire",
+        "door",
+        "ben",
+        10,
+        on=house,
+        may_fail=True,
+    )
 
     # > expect second.outcome == "fail"
     await s.expect(second["outcome"] == "fail")
@@ -102,25 +117,42 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     clusters=[house],
     catches=["accepts_old_tokens"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
     s: planc.Scenario,
 ) -> None:
 
     # > let ann = call keys.acquire("file", "ann", 1) on house
-    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)
+    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house, may_fail=True)
 
     # > wait 1500ms
     await s.wait(planc.quantity("1500ms"))
 
     # > let ben = call keys.acquire("file", "ben", 10) on house
-    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)
+    ben = await s.call(
+        locks.keys,
+        "acquire",
+        "file",
+        "ben",
+        10,
+        on=house,
+        may_fail=True,
+    )
 
     # > call files.write("file", "by ben", ben) on house
     await s.call(locks.files, "write", "file", "by ben", ben, on=house)
 
     # > let late = call files.write("file", "by ann", ann) on house
-    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)
+    late = await s.call(
+        locks.files,
+        "write",
+        "file",
+        "by ann",
+        ann,
+        on=house,
+        may_fail=True,
+    )
 
     # > expect ben > ann
     await s.expect(ben > ann)

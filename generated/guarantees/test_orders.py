@@ -52,6 +52,11 @@ customers = planc.workload(
     clusters=[depot, front],
     catches=["no_outbox", "ships_twice", "stale_cache"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["agrees", "appears", "check", "expectation"],
+        faults=["crash", "partition"],
+        workloads=["customers"],
+    ),
 )
 async def test_every_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,

@@ -45,6 +45,12 @@ visitors = planc.workload(
     clusters=[gate],
     catches=["racy_acquire", "unchecked_release"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["slow"],
+        workloads=["visitors"],
+    ),
 )
 async def test_at_most_three_permits_are_held_under_concurrent_requests(
     s: planc.Scenario,

@@ -82,7 +82,12 @@ def far_followers(length: planc.Expr) -> planc.Action:
     clusters=[group],
     catches=["ack_before_apply"],
     timeout=60.0,
-    needs=["slow"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable", "sequential"],
+        faults=["slow"],
+        workloads=["few"],
+    ),
 )
 async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     s: planc.Scenario,
@@ -107,7 +112,17 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     clusters=[group],
     catches=["ack_before_apply", "applies_in_reverse"],
     timeout=60.0,
-    needs=["slow"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=[
+            "monotonic-reads",
+            "monotonic-writes",
+            "read-your-writes",
+            "writes-follow-reads",
+        ],
+        faults=["slow"],
+        workloads=["many"],
+    ),
 )
 async def test_sessions_read_their_own_writes_and_their_reads_are_monotonic(
     s: planc.Scenario,

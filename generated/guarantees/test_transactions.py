@@ -59,6 +59,13 @@ loosely = planc.workload(
     clusters=[serial],
     catches=["no_conflict_check", "no_read_validation", "dirty_reads"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["strict-serializable"],
+        measures=["availability", "goodput"],
+        faults=["slow"],
+        workloads=["strictly"],
+    ),
 )
 async def test_serializable_transactions_are_strictly_serializable(
     s: planc.Scenario,
@@ -95,6 +102,11 @@ async def test_serializable_transactions_are_strictly_serializable(
     clusters=[snapshot],
     catches=["no_conflict_check", "dirty_reads"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["serializable", "snapshot-isolated"],
+        workloads=["loosely"],
+    ),
 )
 async def test_snapshot_isolation_prevents_lost_updates_and_dirty_reads(
     s: planc.Scenario,

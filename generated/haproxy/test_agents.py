@@ -73,6 +73,10 @@ late_guests = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["guests"],
+    ),
 )
 # ^
 @planc.cases(
@@ -137,6 +141,10 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["guests", "late_guests"],
+    ),
 )
 async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     s: planc.Scenario,
@@ -200,6 +208,10 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["guests", "late_guests", "regulars"],
+    ),
 )
 async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
     s: planc.Scenario,

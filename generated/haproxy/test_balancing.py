@@ -188,6 +188,11 @@ crowd = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        measures=["error rate"],
+        workloads=["in_turn"],
+    ),
 )
 async def test_with_round_robin_all_backends_get_equal_shares(
     s: planc.Scenario,
@@ -225,6 +230,10 @@ async def test_with_round_robin_all_backends_get_equal_shares(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["by_weight"],
+    ),
 )
 async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     s: planc.Scenario,
@@ -272,6 +281,10 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["to_the_idle"],
+    ),
 )
 async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     s: planc.Scenario,
@@ -306,6 +319,10 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["to_the_strong"],
+    ),
 )
 async def test_with_weighted_least_connections_double_speed_counts_as_much(
     s: planc.Scenario,
@@ -338,6 +355,10 @@ async def test_with_weighted_least_connections_double_speed_counts_as_much(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["to_the_idler_of_two"],
+    ),
 )
 async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     s: planc.Scenario,
@@ -371,6 +392,10 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["a_few", "some_more"],
+    ),
 )
 async def test_with_first_available_the_next_backend_is_used_only_when_the(
     s: planc.Scenario,
@@ -412,6 +437,11 @@ async def test_with_first_available_the_next_backend_is_used_only_when_the(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=["balance:each_once", "balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        measures=["error rate"],
+        workloads=["crowd"],
+    ),
 )
 async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     s: planc.Scenario,
@@ -439,13 +469,28 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     await s.expect(planc.error_rate() == 0.0)
 
     # > let taken1 = call nurse.orders() on n1
-    taken1 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n1"))
+    taken1 = await s.call(
+        haproxy.nurse,
+        "orders",
+        on=planc.node(fair, "n1"),
+        may_fail=True,
+    )
 
     # > let taken2 = call nurse.orders() on n2
-    taken2 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n2"))
+    taken2 = await s.call(
+        haproxy.nurse,
+        "orders",
+        on=planc.node(fair, "n2"),
+        may_fail=True,
+    )
 
     # > let taken3 = call nurse.orders() on n3
-    taken3 = await s.call(haproxy.nurse, "orders", on=planc.node(fair, "n3"))
+    taken3 = await s.call(
+        haproxy.nurse,
+        "orders",
+        on=planc.node(fair, "n3"),
+        may_fail=True,
+    )
 
     # > expect python "balance:each_once"(history, [taken1, taken2, taken3])
     await s.expect(

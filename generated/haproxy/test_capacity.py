@@ -48,6 +48,11 @@ visitors = planc.workload(
     tags=["exclusive"],
     timeout=90.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["error rate", "latency", "throughput"],
+        workloads=["visitors"],
+    ),
 )
 # ^
 @planc.for_values("size", [2, 8, 32])
@@ -90,6 +95,11 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     catches=["leaks_page_counters"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["memory growth"],
+        workloads=["visitors"],
+    ),
 )
 async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s: planc.Scenario,

@@ -112,6 +112,10 @@ searches = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["neighbours"],
+    ),
 )
 async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
 
@@ -136,6 +140,11 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["crash"],
+        workloads=["pages"],
+    ),
 )
 async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -> None:
 
@@ -187,6 +196,11 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["crash"],
+        workloads=["users"],
+    ),
 )
 async def test_by_header_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
@@ -240,6 +254,11 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["crash"],
+        workloads=["searches"],
+    ),
 )
 async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,

@@ -108,6 +108,10 @@ lodgers = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["visitors"],
+    ),
 )
 async def test_a_backend_that_fails_its_health_check_gets_no_request(
     s: planc.Scenario,
@@ -151,6 +155,10 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        workloads=["early_guests", "late_guests"],
+    ),
 )
 async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) -> None:
 
@@ -208,6 +216,12 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     catches=["no_health_checks", "no_retry"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate"],
+        faults=["crash"],
+        workloads=["lodgers"],
+    ),
 )
 async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     s: planc.Scenario,
@@ -246,6 +260,12 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     catches=["no_retry"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate"],
+        faults=["pause"],
+        workloads=["lodgers"],
+    ),
 )
 async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
     s: planc.Scenario,

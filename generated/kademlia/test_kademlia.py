@@ -44,6 +44,7 @@ authors = planc.workload(
     covers=["p2p-connect", "p2p-discovery"],
     catches=["ack_without_store"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     s: planc.Scenario,
@@ -67,7 +68,7 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     # > for n in nodes(network) {
     for n in await s.each(planc.nodes_of(network)):
         # > let found = call directory.read("colour") on n
-        found = await s.call(dht.directory, "read", "colour", on=n)
+        found = await s.call(dht.directory, "read", "colour", on=n, may_fail=True)
 
         # > expect found == "green"
         await s.expect(found == "green")
@@ -81,6 +82,12 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     covers=["p2p-survive-30"],
     catches=["no_replicas"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        measures=["error rate"],
+        faults=["crash"],
+        workloads=["authors"],
+    ),
 )
 async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
     s: planc.Scenario,

@@ -45,6 +45,12 @@ authors = planc.workload(
     covers=["p2p-reliability"],
     catches=["no_replicas"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        measures=["error rate"],
+        faults=["drop"],
+        workloads=["authors"],
+    ),
 )
 async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     s: planc.Scenario,
@@ -90,6 +96,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     covers=["p2p-discovery"],
     catches=["short_timeout"],
     timeout=120.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["slow"]),
 )
 async def test_every_node_finds_stored_values_although_every_packet_takes(
     s: planc.Scenario,
@@ -116,7 +123,7 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     # > for n in nodes(network) {
     for n in await s.each(planc.nodes_of(network)):
         # > let found = call directory.read("colour") on n
-        found = await s.call(dht.directory, "read", "colour", on=n)
+        found = await s.call(dht.directory, "read", "colour", on=n, may_fail=True)
 
         # > expect found == "green"
         await s.expect(found == "green")
@@ -130,6 +137,11 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     covers=["p2p-partition", "p2p-resilience"],
     catches=["no_peer_refresh"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["partition"],
+        workloads=["authors"],
+    ),
 )
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:
 
@@ -175,6 +187,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
         "read",
         "morning",
         on=planc.node(network, "n11"),
+        may_fail=True,
     )
 
     # > expect hidden == none
@@ -195,6 +208,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
         "read",
         "morning",
         on=planc.node(network, "n20"),
+        may_fail=True,
     )
 
     # > let evening = call directory.read("evening") on n10
@@ -203,6 +217,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
         "read",
         "evening",
         on=planc.node(network, "n10"),
+        may_fail=True,
     )
 
     # > expect morning == "east" and evening == "west"

@@ -55,6 +55,11 @@ crowd = planc.workload(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
+    facts=planc.facts(
+        features=["expectation", "own cluster"],
+        measures=["error rate", "latency", "throughput"],
+        workloads=["crowd"],
+    ),
 )
 # ^
 @planc.for_values("size", [5, 10, 20])

@@ -70,6 +70,12 @@ local_reads = planc.workload(
     catches=["separate_clusters"],
     only_on=["kubernetes"],
     fault_targets={"crash": ["store"]},
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -102,6 +108,12 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     covers=["con-partition"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -139,6 +151,12 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     covers=["con-linear"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
 
@@ -172,6 +190,12 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
     covers=["con-lifecycle"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["rollout"],
+        workloads=["registers"],
+    ),
 )
 async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
 
@@ -201,7 +225,12 @@ async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
     covers=["con-lifecycle"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    needs=["delete_pod", "evict"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["delete_pod", "evict"],
+        workloads=["registers"],
+    ),
 )
 async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> None:
 
@@ -236,6 +265,12 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
     clusters=[store],
     covers=["con-stale"],
     only_on=["kubernetes"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["local_reads"],
+    ),
 )
 async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,

@@ -75,6 +75,7 @@ launches = planc.workload(
     catches=["resumes_when_stopped"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
 
@@ -91,13 +92,13 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(hypervisor.control, "pause", "box")
 
     # > let paused = call control.look("box")
-    paused = await s.call(hypervisor.control, "look", "box")
+    paused = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > wait 300ms
     await s.wait(planc.quantity("300ms"))
 
     # > let later = call control.look("box")
-    later = await s.call(hypervisor.control, "look", "box")
+    later = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > expect paused.qemu == "paused" and later.counted == paused.counted
     await s.expect(
@@ -135,6 +136,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     catches=["resumes_when_stopped"],
     timeout=120.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> None:
 
@@ -157,6 +159,11 @@ async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> Non
     catches=["checks_stale_state"],
     timeout=120.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        workloads=["tinkerers"],
+    ),
 )
 async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) -> None:
 
@@ -180,6 +187,7 @@ async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) ->
     catches=["no_exit_detection"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
 
@@ -190,7 +198,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     await s.call(hypervisor.control, "start", "box")
 
     # > let box = call control.look("box")
-    box = await s.call(hypervisor.control, "look", "box")
+    box = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > exec "kill -9 {box.pid}" on host
     await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))
@@ -220,6 +228,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     catches=["overcommits_memory"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_machine_is_refused_when_the_host_lacks_memory(
     s: planc.Scenario,
@@ -235,6 +244,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/larger?memory=16",
         ),
+        may_fail=True,
     )
 
     # > expect refused.status == 409 and refused.json.error contains "no memo...
@@ -261,6 +271,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     catches=["keeps_diskless_vm"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"], faults=["fill_disk"]),
 )
 async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     s: planc.Scenario,
@@ -279,6 +290,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
             planc.url(planc.node(host, "host"), "http"),
             "/machines/second?memory=16",
         ),
+        may_fail=True,
     )
 
     # > expect refused.status == 409 and refused.json.error contains "no disk...
@@ -313,6 +325,11 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     timeout=60.0,
     only_on=["local"],
     units={"load": "/s"},
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate", "latency"],
+        workloads=["launches"],
+    ),
 )
 # ^
 @planc.for_values("load", [1.0, 4.0, 16.0])
@@ -348,6 +365,7 @@ async def test_machines_start_quickly_at_a_load_of(
     catches=["clone_shares_disk"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_clone_starts_identical_and_is_then_independent(
     s: planc.Scenario,
@@ -366,10 +384,10 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     await s.call(hypervisor.control, "clone", "dolly", "polly")
 
     # > let dolly = call control.look("dolly")
-    dolly = await s.call(hypervisor.control, "look", "dolly")
+    dolly = await s.call(hypervisor.control, "look", "dolly", may_fail=True)
 
     # > let polly = call control.look("polly")
-    polly = await s.call(hypervisor.control, "look", "polly")
+    polly = await s.call(hypervisor.control, "look", "polly", may_fail=True)
 
     # > expect polly.disk == dolly.disk
     await s.expect(polly["disk"] == dolly["disk"])
@@ -378,10 +396,10 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     await s.call(hypervisor.control, "start", "polly")
 
     # > let started = call control.look("polly")
-    started = await s.call(hypervisor.control, "look", "polly")
+    started = await s.call(hypervisor.control, "look", "polly", may_fail=True)
 
     # > let unchanged = call control.look("dolly")
-    unchanged = await s.call(hypervisor.control, "look", "dolly")
+    unchanged = await s.call(hypervisor.control, "look", "dolly", may_fail=True)
 
     # > expect started.starts == 2 and unchanged.disk == dolly.disk
     await s.expect(
@@ -398,6 +416,10 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     catches=["leaks_qemu_process"],
     timeout=120.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["memory growth", "open files growth"],
+    ),
 )
 async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
     s: planc.Scenario,

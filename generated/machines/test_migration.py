@@ -33,6 +33,7 @@ hosts = planc.cluster(
     catches=["migrates_stale_disk"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> None:
 
@@ -46,7 +47,13 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     await s.call(hypervisor.control, "stop", "box", on=planc.node(hosts, "n1"))
 
     # > let before = call control.look("box") on n1
-    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+    before = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n1"),
+        may_fail=True,
+    )
 
     # > call control.migrate("box", "cold", "n2") on n1
     await s.call(
@@ -59,7 +66,13 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > let after = call control.look("box") on n2
-    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+    after = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n2"),
+        may_fail=True,
+    )
 
     # > expect after.disk == before.disk and after.state == "stopped"
     await s.expect(
@@ -78,6 +91,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
         "look",
         "box",
         on=planc.node(hosts, "n2"),
+        may_fail=True,
     )
 
     # > expect started.starts == 2
@@ -93,6 +107,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     catches=["reboots_on_migration"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.for_values("how", ["warm", "live"])
@@ -108,7 +123,13 @@ async def test_a_migration_causes_little_guest_downtime(
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
 
     # > let before = call control.look("box") on n1
-    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+    before = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n1"),
+        may_fail=True,
+    )
 
     # > call control.migrate("box", how, "n2") on n1
     await s.call(
@@ -121,7 +142,13 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > let after = call control.look("box") on n2
-    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+    after = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n2"),
+        may_fail=True,
+    )
 
     # > expect after.qemu == "running" and after.starts == before.starts
     await s.expect(
@@ -150,6 +177,7 @@ async def test_a_migration_causes_little_guest_downtime(
     catches=["pauses_to_migrate"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"], faults=["limit"]),
 )
 async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     s: planc.Scenario,
@@ -170,7 +198,13 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > let before = call control.look("box") on n1
-    before = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+    before = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n1"),
+        may_fail=True,
+    )
 
     # > call control.migrate("box", "live", "n2") on n1
     await s.call(
@@ -183,7 +217,13 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > let after = call control.look("box") on n2
-    after = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+    after = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n2"),
+        may_fail=True,
+    )
 
     # > expect after.at - before.at > 6
     await s.expect(after["at"] - before["at"] > 6)
@@ -203,6 +243,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     catches=["stops_source_early"],
     timeout=60.0,
     only_on=["local"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "limit"]),
 )
 async def test_when_the_destination_dies_during_a_migration_the_machine(
     s: planc.Scenario,
@@ -245,7 +286,13 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
         run.at(3.0, planc.crash(planc.node(hosts, "n2")))
 
     # > let box = call control.look("box") on n1
-    box = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n1"))
+    box = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n1"),
+        may_fail=True,
+    )
 
     # > expect box.qemu == "running" and box.starts == 1
     await s.expect(planc.both(box["qemu"] == "running", box["starts"] == 1))
@@ -275,7 +322,13 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > let moved = call control.look("box") on n2
-    moved = await s.call(hypervisor.control, "look", "box", on=planc.node(hosts, "n2"))
+    moved = await s.call(
+        hypervisor.control,
+        "look",
+        "box",
+        on=planc.node(hosts, "n2"),
+        may_fail=True,
+    )
 
     # > expect moved.qemu == "running" and moved.starts == 1
     await s.expect(planc.both(moved["qemu"] == "running", moved["starts"] == 1))

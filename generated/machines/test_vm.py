@@ -46,6 +46,7 @@ life = planc.machine(
     clusters=[host],
     covers=["vm-lifecycle"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
 
@@ -97,6 +98,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     covers=["vm-illegal"],
     catches=["resumes_when_stopped"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_illegal_transition_is_accepted(s: planc.Scenario) -> None:
 

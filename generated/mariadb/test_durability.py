@@ -48,6 +48,12 @@ traffic = planc.workload(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["traffic"],
+    ),
 )
 async def test_writes_survive_a_crash(s: planc.Scenario) -> None:
 

@@ -28,6 +28,11 @@ mariadb = planc.library("../_planc/mariadb.py")
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash", "partition"],
+        workloads=["mariadb_load"],
+    ),
 )
 async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
     s: planc.Scenario,
@@ -82,6 +87,11 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash", "partition"],
+        workloads=["mariadb_load"],
+    ),
 )
 async def test_an_asynchronous_replica_loses_acknowledged_writes(
     s: planc.Scenario,

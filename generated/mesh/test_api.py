@@ -41,6 +41,7 @@ mesh = planc.cluster(
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -67,6 +68,7 @@ async def test_gets(
         method,
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), path),
         body=planc.text(body),
+        may_fail=True,
     )
 
     # > expect reply.status == status
@@ -81,6 +83,7 @@ async def test_gets(
     covers=["mesh-api"],
     catches=["leaks_internals"],
     timeout=40.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     s: planc.Scenario,
@@ -93,6 +96,7 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     odd = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/results?topic=odd"),
+        may_fail=True,
     )
 
     # > expect odd.status == 500
@@ -110,6 +114,7 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     away = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/health"),
+        may_fail=True,
     )
 
     # > expect away.status == 503
@@ -126,6 +131,7 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
+    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     s: planc.Scenario,
@@ -144,6 +150,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
         "POST",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/enqueue"),
         json={"topic": "work", "task": {"do": "echo"}},
+        may_fail=True,
     )
 
     # > expect reply.status == 429 and reply.headers["retry-after"] == "1"
@@ -163,6 +170,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     covers=["mesh-api"],
     catches=["overlapping_pages"],
     timeout=40.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> None:
 
@@ -188,6 +196,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
             planc.url(planc.node(mesh, "gate"), "http"),
             "/results?topic=work&count=3",
         ),
+        may_fail=True,
     )
 
     # > let second_page = http GET "{url(gate, http)}/results?topic=work&coun...
@@ -198,6 +207,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
             "/results?topic=work&count=3&after=",
             first_page["json"]["after"],
         ),
+        may_fail=True,
     )
 
     # > expect len(first_page.json.results) == 3
@@ -215,6 +225,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     covers=["mesh-agents"],
     catches=["no_membership_expiry"],
     timeout=40.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "stop"]),
 )
 async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) -> None:
 

@@ -76,6 +76,11 @@ flood = planc.workload(
     catches=["truncates_payloads"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        workloads=["letters"],
+    ),
 )
 async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> None:
 
@@ -102,6 +107,12 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
     catches=["timestamp_as_id"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "unique-ids"],
+        measures=["error rate"],
+        workloads=["crowd"],
+    ),
 )
 async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     s: planc.Scenario,
@@ -135,6 +146,12 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     catches=["no_backpressure"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster"],
+        properties=["exactly-once"],
+        faults=["start"],
+        workloads=["flood"],
+    ),
 )
 async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     s: planc.Scenario,
@@ -190,6 +207,11 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     catches=["limit_per_process"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster"],
+        properties=["exactly-once"],
+        workloads=["steady"],
+    ),
 )
 async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     s: planc.Scenario,
@@ -236,6 +258,12 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        measures=["availability"],
+        workloads=["steady"],
+    ),
 )
 async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
     s: planc.Scenario,

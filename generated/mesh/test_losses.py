@@ -54,6 +54,12 @@ fewer_tasks = planc.workload(
     catches=["never_reclaims_tasks", "ack_before_processing"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["crash"],
+        workloads=["tasks"],
+    ),
 )
 async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
 
@@ -87,6 +93,12 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
     catches=["duplicate_results"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["pause"],
+        workloads=["fewer_tasks"],
+    ),
 )
 async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     s: planc.Scenario,
@@ -131,6 +143,12 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     catches=["trims_pending_tasks"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["start", "stop"],
+        workloads=["tasks"],
+    ),
 )
 async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     s: planc.Scenario,
@@ -173,6 +191,13 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     catches=["no_persistence"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        measures=["recovery"],
+        faults=["crash", "drop"],
+        workloads=["fewer_tasks"],
+    ),
 )
 async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     s: planc.Scenario,
@@ -221,6 +246,12 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     catches=["retries_after_timeout"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["pause", "slow"],
+        workloads=["fewer_tasks"],
+    ),
 )
 async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
     s: planc.Scenario,

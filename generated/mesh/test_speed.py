@@ -69,6 +69,11 @@ letters = planc.workload(
     catches=["sleeps_after_task"],
     tags=["exclusive"],
     timeout=90.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate", "latency", "throughput"],
+        workloads=["one", "ten"],
+    ),
 )
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
@@ -121,6 +126,11 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     covers=["mesh-throughput"],
     catches=["sleeps_after_task"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        measures=["error rate", "throughput"],
+        workloads=["ten"],
+    ),
 )
 async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     s: planc.Scenario,
@@ -159,6 +169,11 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     timeout=100.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["memory growth"],
+        workloads=["letters"],
+    ),
 )
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
 

@@ -42,6 +42,10 @@ tasks = planc.workload(
     covers=["mesh-task"],
     catches=["skips_earlier_tasks"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        faults=["start"],
+    ),
 )
 async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) -> None:
 
@@ -54,7 +58,12 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
     # > let id = call desk.submit({ do: "echo", value: "hello" })
-    id_ = await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
+    id_ = await s.call(
+        mesh_2.desk,
+        "submit",
+        {"do": "echo", "value": "hello"},
+        may_fail=True,
+    )
 
     # > start a
     await s.do(planc.start(planc.node(late, "a")))
@@ -66,7 +75,7 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
     # > let results = call desk.results()
-    results = await s.call(mesh_2.desk, "results")
+    results = await s.call(mesh_2.desk, "results", may_fail=True)
 
     # > expect results == [{ id: id, value: "hello", agent: "a" }]
     await s.expect(
@@ -86,6 +95,11 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     catches=["group_per_agent"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        workloads=["tasks"],
+    ),
 )
 async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     s: planc.Scenario,
@@ -114,7 +128,7 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     )  # fmt: skip
 
     # > let taken = call desk.agents()
-    taken = await s.call(mesh_2.desk, "agents")
+    taken = await s.call(mesh_2.desk, "agents", may_fail=True)
 
     # > expect min(taken.a1, taken.a2, taken.a3) > 20
     await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)
@@ -128,13 +142,19 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     covers=["mesh-dead-letter"],
     catches=["retries_forever"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     s: planc.Scenario,
 ) -> None:
 
     # > let id = call desk.submit({ do: "fly", value: "home" })
-    id_ = await s.call(mesh_2.desk, "submit", {"do": "fly", "value": "home"})
+    id_ = await s.call(
+        mesh_2.desk,
+        "submit",
+        {"do": "fly", "value": "home"},
+        may_fail=True,
+    )
 
     # > call desk.submit({ do: "echo", value: "hello" })
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
@@ -146,7 +166,7 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     )
 
     # > let letters = call desk.letters()
-    letters = await s.call(mesh_2.desk, "letters")
+    letters = await s.call(mesh_2.desk, "letters", may_fail=True)
 
     # > expect letters[0].id == id
     await s.expect(letters[0]["id"] == id_)
@@ -163,6 +183,7 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     covers=["mesh-shutdown"],
     catches=["no_graceful_shutdown"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["stop"]),
 )
 async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     s: planc.Scenario,

@@ -42,6 +42,12 @@ askers = planc.workload(
     catches=["no_retry"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        measures=["error rate"],
+        faults=["crash"],
+        workloads=["askers"],
+    ),
 )
 async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> None:
 
@@ -81,6 +87,11 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
     catches=["attempts_as_responses"],
     timeout=60.0,
     user_code=["counted:outcomes", "texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["crash"],
+        workloads=["askers"],
+    ),
 )
 async def test_the_metrics_agree_with_what_the_clients_observed(
     s: planc.Scenario,
@@ -130,6 +141,11 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
     catches=["reload_drops_workers"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        measures=["error rate"],
+        workloads=["askers"],
+    ),
 )
 async def test_settings_change_under_load_and_no_request_is_lost(
     s: planc.Scenario,

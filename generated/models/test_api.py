@@ -47,6 +47,7 @@ settings = planc.let(
     covers=["cfg-validate"],
     catches=["unvalidated_settings"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_invalid_settings_are_refused_with_a_clear_message_and(
     s: planc.Scenario,
@@ -69,6 +70,7 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
                 "PUT",
                 planc.text(planc.url(planc.node(farm, "head"), "api"), "/v2/settings"),
                 json=wanted,
+                may_fail=True,
             )
 
             # > expect reply.status == 422
@@ -100,6 +102,7 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     catches=["breaks_old_clients"],
     timeout=30.0,
     user_code=["texts:poem"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> None:
 
@@ -145,6 +148,7 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     timeout=60.0,
     only_on=["local"],
     user_code=["browser:asks", "texts:poem"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None:
 

@@ -33,6 +33,10 @@ farm = planc.cluster(
     catches=["no_transfer_resume"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        faults=["crash", "limit"],
+    ),
 )
 async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
 
@@ -84,6 +88,10 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     catches=["resumes_at_bytes_sent"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        faults=["limit", "lose_unsynced"],
+    ),
 )
 async def test_a_replica_is_complete_again_after_a_power_loss(
     s: planc.Scenario,
@@ -93,7 +101,7 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     poem = await s.python("texts:poem", 100000)
 
     # > let model = call library.store("raven", poem)
-    model = await s.call(models.library, "store", "raven", poem)
+    model = await s.call(models.library, "store", "raven", poem, may_fail=True)
 
     # > limit links of w1, w2 to 2Mbit/s
     await s.do(
@@ -142,6 +150,10 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     catches=["ignores_capacity", "counts_dead_replicas"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster", "python"],
+        faults=["crash"],
+    ),
 )
 async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     s: planc.Scenario,

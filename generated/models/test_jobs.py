@@ -32,13 +32,14 @@ farm = planc.cluster(
     covers=["mod-workflow"],
     catches=["forgets_jobs", "reruns_retried_steps"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     s: planc.Scenario,
 ) -> None:
 
     # > let pass = call office.login("ann")
-    pass_ = await s.call(models.office, "login", "ann")
+    pass_ = await s.call(models.office, "login", "ann", may_fail=True)
 
     # > let job = call office.submit(pass, ["fetch", "train", "test", "publis...
     job = await s.call(
@@ -46,6 +47,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
         "submit",
         pass_,
         ["fetch", "train", "test", "publish"],
+        may_fail=True,
     )
 
     # > wait until call office.look(pass, job) has value.done == 1 within 5s
@@ -93,6 +95,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     catches=["restart_voids_tokens", "forgets_jobs"],
     timeout=60.0,
     user_code=["texts:poem"],
+    facts=planc.facts(features=["check", "expectation", "python"], faults=["crash"]),
 )
 async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     s: planc.Scenario,
@@ -105,10 +108,16 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     await s.call(models.library, "store", "poems", poem)
 
     # > let pass = call office.login("ann")
-    pass_ = await s.call(models.office, "login", "ann")
+    pass_ = await s.call(models.office, "login", "ann", may_fail=True)
 
     # > let job = call office.submit(pass, ["fetch", "train"])
-    job = await s.call(models.office, "submit", pass_, ["fetch", "train"])
+    job = await s.call(
+        models.office,
+        "submit",
+        pass_,
+        ["fetch", "train"],
+        may_fail=True,
+    )
 
     # > eventually within 5s call office.look(pass, job) has value.state == "...
     await s.eventually(

@@ -59,6 +59,10 @@ readers = planc.workload(
     catches=["hash_modulo", "reshards_on_join"],
     timeout=60.0,
     units={"most": "ratio"},
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        workloads=["readers", "writers"],
+    ),
 )
 # ^
 @planc.cases(
@@ -95,6 +99,7 @@ async def test_by_a_fourth_worker_takes_over_its_share_and_no_more(
         models.library,
         "join",
         planc.url(planc.node(farm, "w4"), "work"),
+        may_fail=True,
     )
 
     # > expect joined.moved > 0 and joined.moved <= most * 100

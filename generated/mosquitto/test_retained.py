@@ -42,7 +42,12 @@ sensors = planc.workload(
     catches=["saves_seldom"],
     timeout=40.0,
     only_on=["local"],
-    needs=["crash", "signal"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "signal"],
+        workloads=["sensors"],
+    ),
 )
 async def test_retained_messages_survive_a_reload_and_a_crash(
     s: planc.Scenario,

@@ -54,6 +54,12 @@ kiosk = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        measures=["throughput"],
+        faults=["crash"],
+        workloads=["shop"],
+    ),
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -88,6 +94,11 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["crash"],
+        workloads=["shop"],
+    ),
 )
 async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
 
@@ -117,6 +128,11 @@ async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.memory_stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["crash"],
+        workloads=["kiosk"],
+    ),
 )
 async def test_an_in_memory_stream_is_lost_when_its_server_is_killed(
     s: planc.Scenario,

@@ -44,6 +44,12 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        measures=["throughput"],
+        faults=["partition"],
+        workloads=["shop"],
+    ),
 )
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
 
@@ -78,6 +84,12 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        measures=["throughput"],
+        faults=["pause"],
+        workloads=["shop"],
+    ),
 )
 async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
     s: planc.Scenario,

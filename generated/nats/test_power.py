@@ -44,6 +44,11 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced"],
+        workloads=["shop"],
+    ),
 )
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
 

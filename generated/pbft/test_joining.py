@@ -47,6 +47,11 @@ entries = planc.workload(
     catches=["unverified_decisions"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["lie", "start"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_replica_that_joins_late_rejects_forged_decisions(
     s: planc.Scenario,
@@ -89,6 +94,12 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     catches=["view_change_on_one_vote", "unverified_accusations"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["lie", "start"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
     s: planc.Scenario,

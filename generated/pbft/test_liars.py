@@ -66,6 +66,13 @@ many_entries = planc.workload(
     catches=["unverified_requests"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["lie"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_primary_that_forges_client_requests_is_not_followed(
     s: planc.Scenario,
@@ -103,6 +110,13 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
     catches=["no_dedup"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["replay"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     s: planc.Scenario,
@@ -148,6 +162,13 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     tags=["exclusive"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers_of_seven],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["linearizable"],
+        measures=["throughput"],
+        faults=["equivocate", "lie"],
+        workloads=["many_entries"],
+    ),
 )
 async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     s: planc.Scenario,
@@ -187,6 +208,11 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     catches=["waits_for_all"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        faults=["equivocate", "partition", "partition_one_way"],
+        workloads=["entries"],
+    ),
 )
 async def test_two_equivocating_replicas_of_four_break_agreement(
     s: planc.Scenario,
@@ -238,6 +264,12 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     covers=["byz-too-many"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["lie"],
+        workloads=["entries"],
+    ),
 )
 async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     s: planc.Scenario,
@@ -264,6 +296,13 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     catches=["small_quorum", "waits_for_all"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["equivocate", "lie", "silence"],
+        workloads=["entries"],
+    ),
 )
 async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
     s: planc.Scenario,

@@ -46,6 +46,13 @@ entries = planc.workload(
     catches=["no_view_change"],
     timeout=60.0,
     user_code=[pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["silence"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> None:
 
@@ -73,6 +80,13 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     catches=["small_quorum", "ignores_convictions"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["equivocate"],
+        workloads=["entries"],
+    ),
 )
 async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     s: planc.Scenario,
@@ -132,6 +146,13 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     catches=["small_quorum"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        properties=["linearizable"],
+        measures=["recovery"],
+        faults=["lie", "partition"],
+        workloads=["entries"],
+    ),
 )
 async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     s: planc.Scenario,
@@ -180,6 +201,12 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     catches=["drops_prepared_requests"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster", "python"],
+        properties=["linearizable"],
+        faults=["partition", "slow"],
+        workloads=["entries"],
+    ),
 )
 async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     s: planc.Scenario,

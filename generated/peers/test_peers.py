@@ -87,6 +87,12 @@ parcels = planc.workload(
     covers=["p2p-direct", "p2p-ordering"],
     catches=["requeues_out_of_order", "no_dedup"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "ordered-per-sender"],
+        faults=["cut", "partition", "slow"],
+        workloads=["from_n1", "from_n3", "reader"],
+    ),
 )
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
 
@@ -146,6 +152,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     timeout=60.0,
     units={"size": "bytes"},
     user_code=["payloads:letters"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 # ^
 @planc.for_values(
@@ -172,7 +179,12 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     )
 
     # > let arrived = call letters.receive() on n2
-    arrived = await s.call(peers.letters, "receive", on=planc.node(friends, "n2"))
+    arrived = await s.call(
+        peers.letters,
+        "receive",
+        on=planc.node(friends, "n2"),
+        may_fail=True,
+    )
 
     # > expect arrived == sent
     await s.expect(arrived == sent)
@@ -186,6 +198,13 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     covers=["p2p-latency"],
     catches=["short_timeout"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "ordered-per-sender"],
+        measures=["latency"],
+        faults=["slow"],
+        workloads=["rare", "reader"],
+    ),
 )
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
@@ -218,6 +237,12 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     covers=["p2p-bandwidth"],
     catches=["doubles_message_size"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["throughput in bytes"],
+        faults=["limit"],
+        workloads=["parcels", "reader"],
+    ),
 )
 async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
 
@@ -264,6 +289,12 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     covers=["p2p-flapping"],
     catches=["requeues_out_of_order"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "ordered-per-sender"],
+        faults=["flap"],
+        workloads=["from_n1", "from_n3", "reader"],
+    ),
 )
 async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,

@@ -63,6 +63,11 @@ chat = planc.workload(
     "each user gets the conversion of their own upload",
     clusters=[site],
     catches=["shared_upload_buffer"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["availability", "latency"],
+        workloads=["conversions"],
+    ),
 )
 async def test_each_user_gets_the_conversion_of_their_own_upload(
     s: planc.Scenario,
@@ -84,6 +89,7 @@ async def test_each_user_gets_the_conversion_of_their_own_upload(
     PLAN,
     "a session belongs to the host that logged in",
     clusters=[site],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -> None:
 
@@ -113,6 +119,14 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     "event streams resume after a crash",
     clusters=[site],
     catches=["ignored_event_id"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "ordered-per-sender"],
+        measures=["delivery latency"],
+        faults=["crash"],
+        workloads=["posts"],
+        delivery_limit=5.0,
+    ),
 )
 async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
 
@@ -142,6 +156,13 @@ async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
     "sockets resume where they left off",
     clusters=[site],
     catches=["repeated_on_resume"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once", "watch-complete"],
+        measures=["delivery latency"],
+        workloads=["chat"],
+        delivery_limit=2.0,
+    ),
 )
 async def test_sockets_resume_where_they_left_off(s: planc.Scenario) -> None:
 

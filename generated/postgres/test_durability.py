@@ -60,6 +60,12 @@ documents = planc.workload(
     catches=["async_commit"],
     timeout=90.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "lose_unsynced"],
+        workloads=["traffic"],
+    ),
 )
 async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> None:
 
@@ -90,6 +96,12 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     catches=["async_commit"],
     timeout=90.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["fill_disk", "lose_unsynced"],
+        workloads=["documents"],
+    ),
 )
 async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(
     s: planc.Scenario,

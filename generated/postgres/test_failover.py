@@ -66,6 +66,12 @@ hasty_traffic = planc.workload(
     catches=["local_commit"],
     timeout=90.0,
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash", "partition"],
+        workloads=["traffic"],
+    ),
 )
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
@@ -107,6 +113,11 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
     covers=["con-failover"],
     timeout=90.0,
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["crash", "partition"],
+        workloads=["hasty_traffic"],
+    ),
 )
 async def test_an_asynchronous_standby_loses_acknowledged_writes(
     s: planc.Scenario,

@@ -91,6 +91,11 @@ strictly = planc.workload(
     "read committed loses updates",
     clusters=[committed],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["counter-total"],
+        workloads=["careless"],
+    ),
 )
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
 
@@ -109,6 +114,11 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     clusters=[snapshots],
     catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["counter-total"],
+        workloads=["guarded"],
+    ),
 )
 async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
 
@@ -126,6 +136,11 @@ async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
     "repeatable read allows write skew",
     clusters=[snapshots],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["serializable", "snapshot-isolated"],
+        workloads=["loosely"],
+    ),
 )
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
 
@@ -147,6 +162,11 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     clusters=[serial],
     catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["serializable"],
+        workloads=["strictly"],
+    ),
 )
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
 

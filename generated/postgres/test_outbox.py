@@ -94,6 +94,11 @@ buyers = planc.workload(
     catches=["async_commit"],
     timeout=120.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers, shop],
+    facts=planc.facts(
+        features=["agrees", "appears", "check", "expectation"],
+        faults=["crash"],
+        workloads=["buyers"],
+    ),
 )
 async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> None:
 

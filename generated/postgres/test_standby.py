@@ -111,6 +111,12 @@ readers_of_primary = planc.workload(
     clusters=[db],
     timeout=90.0,
     user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["snapshot-isolated"],
+        faults=["slow"],
+        workloads=["careful", "hasty", "readers"],
+    ),
 )
 async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     s: planc.Scenario,
@@ -139,6 +145,12 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     catches=["read_committed"],
     timeout=90.0,
     user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["snapshot-isolated"],
+        faults=["slow"],
+        workloads=["careful", "hasty", "readers_of_primary"],
+    ),
 )
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
 

@@ -71,6 +71,17 @@ numbering = planc.workload(
     clusters=[mail],
     catches=["delivers_twice"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=[
+            "at-least-once",
+            "exactly-once",
+            "ordered-per-sender",
+            "queue-total",
+        ],
+        faults=["slow"],
+        workloads=["receivers", "senders"],
+    ),
 )
 async def test_an_accepted_message_is_delivered_once_and_in_order(
     s: planc.Scenario,
@@ -113,6 +124,11 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
     clusters=[mail],
     catches=["forgets_elements"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["set-total"],
+        workloads=["labelling"],
+    ),
 )
 async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
 
@@ -131,6 +147,11 @@ async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
     clusters=[mail],
     catches=["repeats_ids"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["unique-ids"],
+        workloads=["numbering"],
+    ),
 )
 async def test_no_number_is_issued_twice(s: planc.Scenario) -> None:
 
@@ -148,11 +169,12 @@ async def test_no_number_is_issued_twice(s: planc.Scenario) -> None:
     "numbers increase with every call",
     clusters=[mail],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
 
     # > let first_number = call numbers.issue() on mail
-    first_number = await s.call(mailroom.numbers, "issue", on=mail)
+    first_number = await s.call(mailroom.numbers, "issue", on=mail, may_fail=True)
 
     # > repeat 3 times {
     for _ in s.times(3):
@@ -160,7 +182,7 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
         await s.call(mailroom.numbers, "issue", on=mail)
 
     # > let last_number = call numbers.issue() on mail
-    last_number = await s.call(mailroom.numbers, "issue", on=mail)
+    last_number = await s.call(mailroom.numbers, "issue", on=mail, may_fail=True)
 
     # > expect last_number == first_number + 4
     await s.expect(last_number == first_number + 4)

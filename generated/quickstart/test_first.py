@@ -46,6 +46,13 @@ registers = planc.workload(
     covers=["con-failover", "con-linear"],
     catches=["ack_before_quorum", "stale_read"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "latency", "recovery"],
+        faults=["crash", "partition", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
@@ -101,6 +108,7 @@ async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
     planc.text(planc.var("size"), " nodes elect one leader"),
     covers=["con-size"],
     timeout=30.0,
+    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])

@@ -78,6 +78,11 @@ relaxed_visits = planc.workload(
     clusters=[store],
     catches=["fsync_every_second"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "start"],
+        workloads=["visits"],
+    ),
 )
 async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
@@ -108,6 +113,11 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     clusters=[lax],
     covers=["st-fsync"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "start"],
+        workloads=["lax_visits"],
+    ),
 )
 async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     s: planc.Scenario,
@@ -139,6 +149,11 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     covers=["st-disk-full"],
     timeout=40.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["fill_disk"],
+        workloads=["relaxed_visits"],
+    ),
 )
 async def test_a_full_disk_refuses_writes_until_space_is_freed(
     s: planc.Scenario,
@@ -164,6 +179,11 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
     covers=["st-disk-full"],
     catches=["fsync_every_second"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["fill_disk", "start"],
+        workloads=["visits"],
+    ),
 )
 async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
     s: planc.Scenario,

@@ -49,6 +49,12 @@ sessions = planc.workload(
     catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["availability", "recovery"],
+        faults=["crash"],
+        workloads=["sessions"],
+    ),
 )
 async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
@@ -114,6 +120,7 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     catches=["isolated_sentinels"],
     timeout=30.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_without_a_majority_of_sentinels_no_failover_happens(
     s: planc.Scenario,

@@ -69,6 +69,11 @@ careful_visits = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history", "python"],
+        faults=["partition"],
+        workloads=["visits"],
+    ),
 )
 async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
@@ -101,7 +106,13 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     )
 
     # > let kept = call sets.read("visits-0") on leader(store)
-    kept = await s.call(redis.sets, "read", "visits-0", on=planc.leader(store))
+    kept = await s.call(
+        redis.sets,
+        "read",
+        "visits-0",
+        on=planc.leader(store),
+        may_fail=True,
+    )
 
     # > let lost = python "losses:lost"(history, kept)
     lost = await s.python("losses:lost", planc.history(), kept)
@@ -126,6 +137,11 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost"],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "python"],
+        faults=["partition"],
+        workloads=["careful_visits"],
+    ),
 )
 async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
@@ -163,6 +179,7 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
         "read",
         "careful_visits-0",
         on=planc.leader(careful),
+        may_fail=True,
     )
 
     # > let lost = python "losses:lost"(history, kept)

@@ -68,6 +68,11 @@ careful_visits = planc.workload(
     catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["pause"],
+        workloads=["visits"],
+    ),
 )
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
@@ -112,6 +117,11 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     catches=["no_min_replicas"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["pause", "resume"],
+        workloads=["careful_visits"],
+    ),
 )
 async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,

@@ -68,6 +68,11 @@ handed_over = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost", redis.replicated_sets],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history", "python"],
+        faults=["partition"],
+        workloads=["counted"],
+    ),
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
 
@@ -103,6 +108,7 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
         "read",
         "counted-0",
         on=planc.leader(store),
+        may_fail=True,
     )
 
     # > let lost = python "losses:lost"(history, kept)
@@ -128,6 +134,10 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=["losses:lost", redis.replicated_sets],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history", "python"],
+        workloads=["handed_over"],
+    ),
 )
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
 
@@ -181,6 +191,7 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
         "read",
         "handed_over-0",
         on=planc.leader(strict),
+        may_fail=True,
     )
 
     # > let lost = python "losses:lost"(history, kept)

@@ -62,6 +62,12 @@ submissions = planc.workload(
     clusters=[jobs],
     catches=["rare_sweeps"],
     user_code=[producer],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["at-least-once"],
+        faults=["crash"],
+        workloads=["submissions"],
+    ),
 )
 async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None:
 
@@ -84,6 +90,12 @@ async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None
     clusters=[jobs],
     catches=["fsync_every_second"],
     user_code=[producer],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["at-least-once"],
+        faults=["lose_unsynced", "start"],
+        workloads=["submissions"],
+    ),
 )
 async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
     s: planc.Scenario,

@@ -33,6 +33,7 @@ town = planc.cluster(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 
@@ -73,6 +74,7 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     catches=["wrong_bind_address", "always_wan_timing"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     s: planc.Scenario,

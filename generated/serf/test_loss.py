@@ -34,6 +34,10 @@ town = planc.cluster(
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        faults=["crash", "drop"],
+    ),
 )
 async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     s: planc.Scenario,
@@ -78,6 +82,7 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["drop"]),
 )
 async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
 

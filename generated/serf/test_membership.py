@@ -32,6 +32,7 @@ town = planc.cluster(
     catches=["wrong_bind_address"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 # ^
 @planc.for_values("size", [2, 20])
@@ -66,6 +67,7 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
+    facts=planc.facts(features=["check", "expectation", "python"], faults=["crash"]),
 )
 async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     s: planc.Scenario,
@@ -102,6 +104,7 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> None:
 

@@ -34,6 +34,7 @@ town = planc.cluster(
     catches=["no_reconnect", "wrong_bind_address"],
     timeout=150.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"], faults=["partition"]),
 )
 async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     s: planc.Scenario,

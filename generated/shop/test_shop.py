@@ -70,6 +70,7 @@ shoppers = planc.workload(
     mocks=[billing],
     catches=["no_role_check"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -92,7 +93,7 @@ async def test_role_with_on_gets(
 ) -> None:
 
     # > let token = call counter.issue(role)
-    token = await s.call(shop.counter, "issue", role)
+    token = await s.call(shop.counter, "issue", role, may_fail=True)
 
     # > let reply = http method "{url(front, http)}{path}" header Authorizati...
     reply = await s.http(
@@ -100,6 +101,7 @@ async def test_role_with_on_gets(
         planc.text(planc.url(front, "http"), path),
         headers={"Authorization": planc.text("Bearer ", token)},
         timeout=2.0,
+        may_fail=True,
     )
 
     # > expect reply.status == status
@@ -116,6 +118,7 @@ async def test_role_with_on_gets(
     clusters=[front],
     mocks=[billing],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
 
@@ -124,6 +127,7 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
         "GET",
         planc.text(planc.url(front, "http"), "/items/1"),
         headers={"Authorization": "Bearer forged"},
+        may_fail=True,
     )
 
     # > expect reply.status == 401
@@ -154,6 +158,11 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
     covers=["ft-degrade", "mod-mock"],
     catches=["fails_with_dependency"],
     timeout=40.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate", "latency"],
+        workloads=["shoppers"],
+    ),
 )
 async def test_a_price_is_shown_although_the_price_service_fails(
     s: planc.Scenario,
@@ -175,7 +184,7 @@ async def test_a_price_is_shown_although_the_price_service_fails(
     )
 
     # > let last = call counter.price()
-    last = await s.call(shop.counter, "price")
+    last = await s.call(shop.counter, "price", may_fail=True)
 
     # > expect last.price == 3
     await s.expect(last["price"] == 3)

@@ -91,6 +91,11 @@ transactions = planc.workload(
     "transactions are serializable",
     clusters=[disk],
     user_code=[lists],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["serializable"],
+        workloads=["transactions"],
+    ),
 )
 async def test_transactions_are_serializable(s: planc.Scenario) -> None:
 
@@ -111,6 +116,7 @@ async def test_transactions_are_serializable(s: planc.Scenario) -> None:
     "none of the known anomalies occurs",
     clusters=[disk],
     user_code=[lists],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_none_of_the_known_anomalies_occurs(s: planc.Scenario) -> None:
 

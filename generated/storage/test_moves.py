@@ -84,6 +84,13 @@ moments = planc.let(
     covers=["st-move-load"],
     catches=["writes_during_move"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["slow"],
+        workloads=["traffic"],
+    ),
 )
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
 
@@ -154,7 +161,10 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     covers=["st-move-crash"],
     catches=["deletes_before_copy", "no_crash_cleanup"],
     timeout=300.0,
-    needs=["crash", "lose_unsynced", "slow", "slow_disk"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "lose_unsynced", "slow", "slow_disk"],
+    ),
 )
 # ^
 @planc.cases(
@@ -227,7 +237,12 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
     covers=["st-metadata"],
     catches=["corrupt_index_as_empty"],
     timeout=60.0,
-    needs=["delete", "flip_bits", "restart", "truncate"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["delete", "flip_bits", "restart", "truncate"],
+        workloads=["traffic"],
+    ),
 )
 async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     s: planc.Scenario,
@@ -281,6 +296,13 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     covers=["st-tier-lost"],
     catches=["timeout_as_empty"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["crash"],
+        workloads=["traffic"],
+    ),
 )
 async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
     s: planc.Scenario,

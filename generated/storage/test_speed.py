@@ -60,6 +60,12 @@ large = planc.workload(
     catches=["reads_every_copy"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["latency", "throughput in bytes"],
+        faults=["crash", "pause"],
+        workloads=["first_blocks", "large"],
+    ),
 )
 async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     s: planc.Scenario,

@@ -66,6 +66,7 @@ sudden = planc.workload(
     covers=["st-config"],
     catches=["unvalidated_thresholds"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -117,6 +118,7 @@ async def test_settings_that_have_are_refused(
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
         json=planc.record({"tiers": tiers, "hot": hot, "cold": cold, "window": 10}),
+        may_fail=True,
     )
 
     # > expect reply.status == 400
@@ -134,6 +136,7 @@ async def test_settings_that_have_are_refused(
     covers=["st-access"],
     catches=["racy_read_counter"],
     timeout=60.0,
+    facts=planc.facts(features=["check", "expectation"], workloads=["readers"]),
 )
 async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> None:
 
@@ -145,7 +148,7 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
         pass
 
     # > let use = call objects.use("album-0")
-    use = await s.call(tiers.objects, "use", "album-0")
+    use = await s.call(tiers.objects, "use", "album-0", may_fail=True)
 
     # > expect use.reads == 500
     await s.expect(use["reads"] == 500)
@@ -159,6 +162,10 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
     covers=["st-promote"],
     catches=["no_hysteresis"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        workloads=["steady", "sudden"],
+    ),
 )
 async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     s: planc.Scenario,
@@ -231,6 +238,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     covers=["st-cost"],
     catches=["floating_point_costs"],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(

@@ -56,6 +56,10 @@ archive = planc.workload(
     covers=["st-partition"],
     catches=["only_two_copies"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        faults=["partition"],
+    ),
 )
 async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     s: planc.Scenario,
@@ -139,6 +143,12 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     covers=["st-partition"],
     catches=["trusts_first_version"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["isolate", "partition"],
+        workloads=["traffic"],
+    ),
 )
 async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) -> None:
 
@@ -174,6 +184,13 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
     covers=["st-node-loss"],
     catches=["only_two_copies"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["crash"],
+        workloads=["archive", "traffic"],
+    ),
 )
 # ^
 @planc.for_values("lost", [1, 2])
@@ -208,6 +225,11 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
     covers=["st-node-loss", "st-rereplicate"],
     catches=["never_repairs"],
     timeout=120.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["crash", "start"],
+        workloads=["archive"],
+    ),
 )
 async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
@@ -265,6 +287,11 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     covers=["st-rereplicate"],
     catches=["keeps_moved_copies"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "own cluster"],
+        faults=["start"],
+        workloads=["archive"],
+    ),
 )
 async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
 
@@ -303,6 +330,11 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     covers=["st-integrity"],
     catches=["ignores_checksums"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["corrupt", "flip_bits"],
+        workloads=["archive"],
+    ),
 )
 async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     s: planc.Scenario,

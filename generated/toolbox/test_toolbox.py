@@ -43,6 +43,7 @@ guests = planc.workload(
     catches=["omits_name", "wrong_greeting"],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
 
@@ -50,7 +51,12 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)
 
     # > let said = call hall.guest.greet() on n1
-    said = await s.call(greeter.guest, "greet", on=planc.node(door, "n1"))
+    said = await s.call(
+        greeter.guest,
+        "greet",
+        on=planc.node(door, "n1"),
+        may_fail=True,
+    )
 
     # > expect said == "good morning, n1 of door!"
     await s.expect(said == "good morning, n1 of door!")
@@ -85,6 +91,7 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     listed = await s.exec(
         planc.text("ls ", planc.node(door, "n1")["data"]),
         on=planc.node(door, "n1"),
+        may_fail=True,
     )
 
     # > expect listed.exit == 0
@@ -94,7 +101,13 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     await s.expect(planc.contains(listed["output"], "greeter.json"))
 
     # > let echoed = call hall.shell.say("twice") on n1
-    echoed = await s.call(greeter.shell, "say", "twice", on=planc.node(door, "n1"))
+    echoed = await s.call(
+        greeter.shell,
+        "say",
+        "twice",
+        on=planc.node(door, "n1"),
+        may_fail=True,
+    )
 
     # > expect text(echoed) contains "twice"
     await s.expect(planc.contains(planc.text_of(echoed), "twice"))
@@ -107,6 +120,12 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     clusters=[door],
     timeout=60.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        measures=["error rate", "memory growth", "open files", "throughput"],
+        faults=["restart"],
+        workloads=["guests"],
+    ),
 )
 async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> None:
 

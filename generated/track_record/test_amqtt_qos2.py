@@ -54,6 +54,12 @@ drain = planc.workload(
     "a partition of more than five seconds loses a message",
     clusters=[bus],
     only_on=["sim"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["partition_one_way", "slow"],
+        workloads=["drain", "traffic"],
+    ),
 )
 async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     s: planc.Scenario,
@@ -91,6 +97,12 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     "control: a shorter partition loses nothing",
     clusters=[bus],
     only_on=["sim"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["exactly-once"],
+        faults=["partition_one_way", "slow"],
+        workloads=["drain", "traffic"],
+    ),
 )
 async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> None:
 

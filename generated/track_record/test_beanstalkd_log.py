@@ -50,6 +50,12 @@ one_job = planc.workload(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
+    facts=planc.facts(
+        features=["at step", "check", "expectation", "history"],
+        properties=["at-least-once", "queue-total"],
+        faults=["crash"],
+        workloads=["one_job", "three_jobs"],
+    ),
 )
 async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
     s: planc.Scenario,
@@ -93,6 +99,12 @@ async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
+    facts=planc.facts(
+        features=["at step", "check", "expectation", "history"],
+        properties=["at-least-once"],
+        faults=["crash", "fill_disk"],
+        workloads=["one_job", "three_jobs"],
+    ),
 )
 async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
     s: planc.Scenario,
@@ -139,6 +151,12 @@ async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
+    facts=planc.facts(
+        features=["at step", "check", "expectation", "history"],
+        properties=["queue-total"],
+        faults=["crash"],
+        workloads=["one_job", "three_jobs"],
+    ),
 )
 async def test_control_a_crash_after_the_body_is_written_is_harmless(
     s: planc.Scenario,

@@ -68,6 +68,12 @@ fenced_counting = planc.workload(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["counter-total"],
+        faults=["pause"],
+        workloads=["counting"],
+    ),
 )
 async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     s: planc.Scenario,
@@ -96,6 +102,13 @@ async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["counter-total"],
+        measures=["goodput"],
+        faults=["pause"],
+        workloads=["fenced_counting"],
+    ),
 )
 async def test_control_a_holder_whose_writes_are_guarded_by_the_lock(
     s: planc.Scenario,

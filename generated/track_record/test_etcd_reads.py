@@ -64,6 +64,12 @@ linearizable = planc.workload(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["serializable"],
+    ),
 )
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 
@@ -100,6 +106,12 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["partition"],
+        workloads=["linearizable"],
+    ),
 )
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,

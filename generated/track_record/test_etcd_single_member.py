@@ -76,6 +76,11 @@ on_fixed = planc.workload(
     clusters=[wheel],
     timeout=40.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "slow_disk"],
+        workloads=["on_wheel"],
+    ),
 )
 async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     s: planc.Scenario,
@@ -113,6 +118,11 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     clusters=[debian],
     timeout=40.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "slow_disk"],
+        workloads=["on_debian"],
+    ),
 )
 async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     s: planc.Scenario,
@@ -150,6 +160,11 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     clusters=[fixed],
     timeout=40.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "slow_disk"],
+        workloads=["on_fixed"],
+    ),
 )
 async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     s: planc.Scenario,

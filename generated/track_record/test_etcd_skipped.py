@@ -103,6 +103,11 @@ audits_fixed = planc.workload(
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "slow_disk"],
+        workloads=["audits_wheel", "puts_wheel"],
+    ),
 )
 async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
@@ -157,6 +162,11 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "slow_disk"],
+        workloads=["audits_debian", "puts_debian"],
+    ),
 )
 async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
 
@@ -204,6 +214,11 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     clusters=[fixed],
     timeout=90.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "slow_disk"],
+        workloads=["audits_fixed", "puts_fixed"],
+    ),
 )
 async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
 

@@ -44,6 +44,7 @@ fixed = planc.cluster(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
 
@@ -51,7 +52,7 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
 
     # > let deleted = call keys.delete("pod") on wheel
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel, may_fail=True)
 
     # > call keys.write("pod", "second") on wheel
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
@@ -67,6 +68,7 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
         deleted,
         "second",
         on=wheel,
+        may_fail=True,
     )
 
     # > expect len(events) == 1
@@ -84,6 +86,7 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
 
@@ -91,7 +94,13 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     await s.call(etcd_versions.keys, "write", "pod", "first", on=debian)
 
     # > let deleted = call keys.delete("pod") on debian
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=debian)
+    deleted = await s.call(
+        etcd_versions.keys,
+        "delete",
+        "pod",
+        on=debian,
+        may_fail=True,
+    )
 
     # > call keys.write("pod", "second") on debian
     await s.call(etcd_versions.keys, "write", "pod", "second", on=debian)
@@ -107,6 +116,7 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
         deleted,
         "second",
         on=debian,
+        may_fail=True,
     )
 
     # > expect len(events) == 1
@@ -124,6 +134,7 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> None:
 
@@ -131,7 +142,7 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
     await s.call(etcd_versions.keys, "write", "pod", "first", on=fixed)
 
     # > let deleted = call keys.delete("pod") on fixed
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=fixed)
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=fixed, may_fail=True)
 
     # > call keys.write("pod", "second") on fixed
     await s.call(etcd_versions.keys, "write", "pod", "second", on=fixed)
@@ -147,6 +158,7 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
         deleted,
         "second",
         on=fixed,
+        may_fail=True,
     )
 
     # > expect len(events) == 2
@@ -167,6 +179,7 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
+    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
     s: planc.Scenario,
@@ -176,7 +189,7 @@ async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
     await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
 
     # > let deleted = call keys.delete("pod") on wheel
-    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel)
+    deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel, may_fail=True)
 
     # > call keys.write("pod", "second") on wheel
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
@@ -192,6 +205,7 @@ async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
         deleted,
         "second",
         on=wheel,
+        may_fail=True,
     )
 
     # > expect len(events) == 2

@@ -29,6 +29,11 @@ kafka = planc.library("../_planc/kafka.py")
         "planc_libraries.kafka_status:wait_for_replicas",
         kafka.topic,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["partition"],
+        workloads=["kafka_load"],
+    ),
 )
 async def test_a_partitioned_leader_loses_the_records_that_only_it(
     s: planc.Scenario,
@@ -71,6 +76,11 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
         "planc_libraries.kafka_status:wait_for_replicas",
         kafka.topic,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["partition"],
+        workloads=["kafka_load"],
+    ),
 )
 async def test_control_records_that_all_in_sync_replicas_acknowledged(
     s: planc.Scenario,

@@ -40,6 +40,11 @@ writes = planc.workload(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash"],
+        workloads=["writes"],
+    ),
 )
 async def test_a_crash_loses_the_commits_since_the_last_flush(
     s: planc.Scenario,
@@ -72,6 +77,11 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash"],
+        workloads=["writes"],
+    ),
 )
 async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     s: planc.Scenario,

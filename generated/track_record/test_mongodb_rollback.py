@@ -36,6 +36,11 @@ inserts = planc.workload(
     timeout=300.0,
     only_on=["local"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["partition"],
+        workloads=["inserts"],
+    ),
 )
 async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     s: planc.Scenario,
@@ -68,6 +73,11 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     timeout=300.0,
     only_on=["local"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["partition"],
+        workloads=["inserts"],
+    ),
 )
 async def test_control_writes_that_a_majority_acknowledged_survive(
     s: planc.Scenario,

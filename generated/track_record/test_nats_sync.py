@@ -60,6 +60,11 @@ synced_shop = planc.workload(
     timeout=60.0,
     only_on=["local"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced"],
+        workloads=["shop"],
+    ),
 )
 async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     s: planc.Scenario,
@@ -92,6 +97,11 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     timeout=60.0,
     only_on=["local"],
     user_code=[nats.stream],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced"],
+        workloads=["synced_shop"],
+    ),
 )
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     s: planc.Scenario,

@@ -36,6 +36,11 @@ writes = planc.workload(
     timeout=120.0,
     only_on=["local"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash"],
+        workloads=["writes"],
+    ),
 )
 async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) -> None:
 
@@ -62,6 +67,11 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
     timeout=120.0,
     only_on=["local"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["crash"],
+        workloads=["writes"],
+    ),
 )
 async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) -> None:
 

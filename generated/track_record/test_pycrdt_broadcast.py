@@ -58,6 +58,11 @@ guarded_typing = planc.workload(
     clusters=[room],
     only_on=["sim"],
     mortal=True,
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "isolate", "slow"],
+        workloads=["typing"],
+    ),
 )
 async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None:
 
@@ -91,6 +96,11 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
     "control: a server with an exception handler keeps running",
     clusters=[guarded],
     only_on=["sim"],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=["crash", "isolate", "slow"],
+        workloads=["guarded_typing"],
+    ),
 )
 async def test_control_a_server_with_an_exception_handler_keeps_running(
     s: planc.Scenario,

@@ -38,6 +38,12 @@ orders = planc.workload(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster"],
+        properties=["at-least-once"],
+        faults=["lose_unsynced", "slow_disk"],
+        workloads=["orders"],
+    ),
 )
 async def test_a_power_cut_loses_messages_that_were_published_without(
     s: planc.Scenario,
@@ -81,6 +87,12 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster"],
+        properties=["at-least-once"],
+        faults=["lose_unsynced"],
+        workloads=["orders"],
+    ),
 )
 async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     s: planc.Scenario,
@@ -119,6 +131,12 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
+    facts=planc.facts(
+        features=["check", "expectation", "history", "own cluster"],
+        properties=["at-least-once"],
+        faults=["lose_unsynced", "slow_disk"],
+        workloads=["orders"],
+    ),
 )
 async def test_control_a_quorum_queue_keeps_confirmed_messages(
     s: planc.Scenario,

@@ -42,6 +42,12 @@ traffic = planc.workload(
     seed=5,
     simulator=5,
     only_on=["sim"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["crash"],
+        workloads=["traffic"],
+    ),
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 
@@ -63,6 +69,11 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
     "control: reads are linearizable without a failover",
     clusters=[store],
     only_on=["sim"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        workloads=["traffic"],
+    ),
 )
 async def test_control_reads_are_linearizable_without_a_failover(
     s: planc.Scenario,

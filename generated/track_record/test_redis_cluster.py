@@ -37,6 +37,11 @@ visits = planc.workload(
     timeout=120.0,
     only_on=["local"],
     user_code=["planc_libraries.redis_cluster:form"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["partition"],
+        workloads=["visits"],
+    ),
 )
 async def test_a_partition_that_outlasts_the_node_timeout_loses(
     s: planc.Scenario,
@@ -74,6 +79,11 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     timeout=120.0,
     only_on=["local"],
     user_code=["planc_libraries.redis_cluster:form"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "own cluster"],
+        faults=["partition"],
+        workloads=["visits"],
+    ),
 )
 async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
     s: planc.Scenario,

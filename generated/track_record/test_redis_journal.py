@@ -60,6 +60,11 @@ strict_visits = planc.workload(
     clusters=[relaxed],
     timeout=40.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "start"],
+        workloads=["relaxed_visits"],
+    ),
 )
 async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     s: planc.Scenario,
@@ -84,6 +89,11 @@ async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     clusters=[strict],
     timeout=40.0,
     only_on=["local"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["lose_unsynced", "start"],
+        workloads=["strict_visits"],
+    ),
 )
 async def test_control_appendfsync_always_keeps_acknowledged_writes(
     s: planc.Scenario,

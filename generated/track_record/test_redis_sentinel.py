@@ -56,6 +56,11 @@ counted = planc.workload(
     covers=["ft-split-brain"],
     timeout=55.0,
     only_on=["local", "docker"],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["pause"],
+        workloads=["visits"],
+    ),
 )
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
@@ -97,6 +102,11 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=[redis.replicated_sets],
+    facts=planc.facts(
+        features=["check", "durability", "expectation"],
+        faults=["pause"],
+        workloads=["counted"],
+    ),
 )
 async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,

@@ -31,6 +31,7 @@ store = planc.cluster(
     clusters=[store],
     only_on=["local"],
     mortal=True,
+    facts=planc.facts(features=["at step", "check", "expectation"], faults=["crash"]),
 )
 async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
     s: planc.Scenario,
@@ -75,6 +76,7 @@ async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
     "control: the same crash is harmless if the file grows",
     clusters=[store],
     only_on=["local"],
+    facts=planc.facts(features=["at step", "check", "expectation"], faults=["crash"]),
 )
 async def test_control_the_same_crash_is_harmless_if_the_file_grows(
     s: planc.Scenario,

@@ -51,6 +51,13 @@ visitors = planc.workload(
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["upgrade"],
+        workloads=["visitors"],
+    ),
 )
 async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
 
@@ -76,6 +83,12 @@ async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["roll_back", "upgrade"],
+        workloads=["visitors"],
+    ),
 )
 async def test_a_canary_can_be_rolled_back(s: planc.Scenario) -> None:
 

@@ -46,6 +46,13 @@ readers_and_writers = planc.workload(
     clusters=[replicas],
     catches=["quorum_of_one"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability"],
+        faults=["isolate", "slow"],
+        workloads=["readers_and_writers"],
+    ),
 )
 async def test_with_one_replica_cut_off_notes_are_read_and_written(
     s: planc.Scenario,
@@ -89,6 +96,12 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     clusters=[replicas],
     catches=["no_write_back"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        faults=["slow"],
+        workloads=["readers_and_writers"],
+    ),
 )
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
 
@@ -122,6 +135,7 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
     ),
     clusters=[replicas],
     timeout=20.0,
+    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -144,6 +158,7 @@ async def test_gets(
     reply = await s.http(
         method,
         planc.text(planc.url(planc.any_of(1, replicas), "http"), path),
+        may_fail=True,
     )
 
     # > expect reply.status == status

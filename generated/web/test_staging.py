@@ -49,6 +49,12 @@ visitors = planc.workload(
     "notes are served, and the load stops if the service suffers",
     clusters=[staging],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "error rate"],
+        workloads=["visitors"],
+    ),
 )
 async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
     s: planc.Scenario,

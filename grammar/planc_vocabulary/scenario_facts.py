@@ -21,7 +21,7 @@ class Feature(StrEnum):
     AGREES = "agrees"
     FIND_LARGEST = "find largest"
     EXPECTATION = "expectation"
-    """`expect`, `eventually`, `stays`, `always`, `never`, `explore` or `play`, also on a measure."""
+    """`expect`, `eventually`, `stays`, `always`, `never`, `explore` or `play`, on anything."""
     HISTORY = "history"
     """`history`, with a property or as a value."""
     PYTHON = "python"

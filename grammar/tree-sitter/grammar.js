@@ -55,6 +55,7 @@ module.exports = grammar({
       $.setting_severity,
       $.setting_seed,
       $.setting_simulator,
+      $.setting_stress,
       $.ids_tags,
     ),
 
@@ -67,6 +68,8 @@ module.exports = grammar({
     setting_seed: $ => seq('seed', $._expr),
 
     setting_simulator: $ => seq('simulator', $._expr),
+
+    setting_stress: $ => seq('stress', $.name),
 
     ids_tags: $ => seq('tags', $.ids),
 
@@ -614,6 +617,7 @@ module.exports = grammar({
       $.setting_timeout,
       $.setting_seed,
       $.setting_simulator,
+      $.setting_stress,
       $.ids_only,
       $.ids_skip,
       $.setting_mortal,

@@ -243,6 +243,7 @@ from planc_runtime.plan.scenario import (
     ScenarioDeclaration,
     Timeline,
     cases,
+    facts,
     for_values,
     scenario,
 )
@@ -349,6 +350,7 @@ __all__ = [
     "error_rate",
     "every_illegal_transition_is_refused",
     "exhaust_files",
+    "facts",
     "fail_fsync",
     "fail_names",
     "fails",

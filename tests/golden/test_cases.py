@@ -8,22 +8,16 @@ from __future__ import annotations
 
 import importlib.util
 import os
-import runpy
 import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from planc.config import load_config
 from planc.diagnostics.render import render
-from planc.emit.prerequisite_collector import needs
-from planc.pipeline import Result, compile, models
-from planc.pipeline.generated_module_writer import output_path
+from planc.pipeline import Result, compile
 from planc.source import load
-from planc_runtime.plan.scenario_requirements import evident_needs, requirements_of
 
 CASES = Path(__file__).parent / "cases"
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))
@@ -102,19 +96,3 @@ def test_the_modules_can_be_imported(module: Path) -> None:
 
     is_test = module.name.startswith("test_")
     assert is_test == hasattr(loaded, "PLAN")
-
-
-@pytest.mark.parametrize("name", [name for name in NAMES if (CASES / name / "generated").exists()])
-def test_the_runtime_finds_the_needs_that_the_compiler_found(name: str) -> None:
-    for path, plan in models(root=CASES / name)[0].items():
-        module = runpy.run_path(str(CASES / name / output_path(load_config(CASES / name), path)))
-        tests = [each for key, each in module.items() if key.startswith("test_")]
-        found = [requirements_of(each.planc_scenario.body).words for each in tests]
-        assert found == [needs(plan, scenario) for scenario in plan.scenarios]
-
-
-def test_needs_are_found_in_a_function_with_many_names() -> None:
-    names: dict[str, Any] = {}
-    exec(f"def body(): {', '.join(f'x{n}' for n in range(300))}; planc.crash()", names)
-
-    assert evident_needs(names["body"]) == ("crash",)

@@ -24,6 +24,7 @@ from planc.analysis.scenario_resolver import (
     seed,
     severity,
     simulator,
+    stress,
     title_text,
 )
 from planc.analysis.scope import Local, Scope
@@ -278,6 +279,7 @@ class Analyzer:
             about=self.resolver.plain(about, "`about`") if about else "",
             seed=seed(self.resolver, body),
             simulator=simulator(self.resolver, body),
+            stress=stress(self.resolver, body),
             allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
             compose_files=tuple(sorted(file.compose_files())),

@@ -83,6 +83,7 @@ class _ScenarioResolver:
             timeout=self.timeout(),
             seed=seed(self.resolver, self.body),
             simulator=simulator(self.resolver, self.body),
+            stress=stress(self.resolver, self.body),
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
             mortal=self.body.has_flag("mortal"),
@@ -252,6 +253,17 @@ def simulator(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
         help=f"write `simulator {CURRENT}`, or update planc if a newer release wrote this plan",
     )
     return None
+
+
+def stress(resolver: ExpressionResolver, body: SettingsBlock) -> bool | None:
+    """Read `stress on` or `stress off`."""
+    node = body.setting("stress")
+    if not isinstance(node, n.Name):
+        return None
+    if node.id not in ("on", "off"):
+        message = f"`stress` is `on` or `off`, not `{node.id}`"
+        resolver.problems.unknown("unknown-choice", node.span, message, node.id, ("on", "off"))
+    return node.id == "on"
 
 
 def resolve_suppressions(

@@ -151,6 +151,7 @@ KINDS = {
     "backends": "the backends on which a scenario runs",
     "tags": "the tags that select a scenario",
     "severity": "the severity of a failure",
+    "stress": "whether a stress run provokes races",
     "seed": "the random seed",
     "service": "the definition of a service",
     "cluster": "the definition of a cluster",

@@ -26,6 +26,7 @@ from planc.diff.scenario_comparison import compare_scenario as compare_scenarios
 from planc.diff.scenario_comparison import (
     compare_severities,
     compare_simulators,
+    compare_stress,
     compare_tags,
     text_of_seed,
 )
@@ -191,6 +192,8 @@ class _Comparator:
             differ = Differ(self.old, self.new)
             severities = (old.plan.severity, new.plan.severity)
             compare_scenarios(differ, old.scenario, new.scenario, severities)
+            stress = (old.plan.stress_of(old.scenario), new.plan.stress_of(new.scenario))
+            compare_stress(differ, *stress, (old.scenario, new.scenario))
             location = {
                 "plan": new.plan.path,
                 "scenario": new.scenario.name,

@@ -136,6 +136,15 @@ def compare_simulators(
         differ.add(verdict, "seed", "the simulator version", *items, texts=(texts[0], texts[1]))
 
 
+def compare_stress(
+    differ: Differ, old: bool | None, new: bool | None, items: tuple[m.Item, m.Item]
+) -> None:
+    """Compare the settings in effect. The default is on for some backends, and off for others."""
+    texts = {False: "off", None: "the default", True: "on"}
+    verdict = by_size(list(texts).index(old), list(texts).index(new), STRONGER)
+    differ.add(verdict, "stress", "`stress`", *items, texts=(texts[old], texts[new]))
+
+
 def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))

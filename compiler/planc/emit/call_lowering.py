@@ -119,8 +119,11 @@ def condition(exprs: Expressions, node: m.Condition) -> Code:
     return planc(_OUTCOME_FUNCTIONS[node.form], in_action(exprs, node.call), *has)
 
 
-def in_scenario(exprs: Expressions, node: m.Call) -> Call:
+def in_scenario(exprs: Expressions, node: m.Call, *, is_bound: bool = False) -> Call:
+    """Lower a step. A plan that binds the result with `let` examines the outcome itself."""
     method, arguments = step(exprs, node)
+    if is_bound and not isinstance(node, m.PythonCall):
+        arguments.append(keyword("may_fail", Constant(True)))
     return call(f"s.{method}", *arguments)
 
 

@@ -25,13 +25,13 @@ class Module:
     tests: tuple[str, ...]
 
 
-def emit(plan: m.Plan, place: LibraryPathOf | None = None) -> Module:
+def emit(plan: m.Plan, place: LibraryPathOf | None = None, *, states_facts: bool = True) -> Module:
     """Generate the module of a plan. The output is deterministic.
 
     If `place` is given, libraries are loaded from their own modules. Raises `ForbiddenSyntax`,
     which indicates a bug in this package, instead of returning code that is not on the allowlist.
     """
-    lowered = view(plan, place)
+    lowered = view(plan, place, states_facts=states_facts)
     return Module(_render(lowered.view), lowered.tests)
 
 

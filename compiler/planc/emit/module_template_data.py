@@ -13,7 +13,7 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.prerequisite_collector import evident_needs, needs, pod_fault_targets, user_code
+from planc.emit.prerequisite_collector import pod_fault_targets, user_code
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
@@ -34,7 +34,9 @@ from planc.emit.python_tree import (
 from planc.emit.scenario_body import ScenarioBodyWriter
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import UNITS, units_of
+from planc.model.scenario_facts import facts_of
 from planc_vocabulary.format_versions import MODULE
+from planc_vocabulary.scenario_facts import Facts
 
 LibraryPathOf = Callable[[str], str]
 """Maps a library's path to the path of its module, relative to the module that loads it.
@@ -69,16 +71,18 @@ class PlanView:
     tests: tuple[str, ...]
 
 
-def view(plan: m.Plan, place: LibraryPathOf | None = None) -> PlanView:
+def view(
+    plan: m.Plan, place: LibraryPathOf | None = None, *, states_facts: bool = True
+) -> PlanView:
     """Lower a plan. Without `place`, the library declarations that it uses are inlined."""
     if place is None:
         names, tests = name_all(plan)
-        return _PlanModule(plan, names, plan.declarations).view(tests)
+        return _PlanModule(plan, names, plan.declarations, states_facts).view(tests)
     # The module of a used plan holds its tests, so its declarations are inlined.
     inlined = {plan.path, *(path for path in plan.uses if not place(path))}
     names, libraries = name_with_libraries(inlined, plan.declarations, shared=False)
     own = tuple(each for each in plan.declarations if each.span.path in inlined)
-    module = _PlanModule(plan, names, own, load_libraries(libraries, place))
+    module = _PlanModule(plan, names, own, states_facts, load_libraries(libraries, place))
     return module.view(name_tests(names, plan.scenarios))
 
 
@@ -157,10 +161,12 @@ class _PlanModule(_Module):
         plan: m.Plan,
         names: Names,
         declarations: tuple[m.AnyDeclaration, ...],
+        states_facts: bool,
         loaded: tuple[str, ...] = (),
     ) -> None:
         super().__init__(plan.path, plan.title, names, declarations)
         self.plan = plan
+        self.states_facts = states_facts
         self.start = (*self.header(), *(("", *loaded) if loaded else ()))
 
     def view(self, tests: tuple[str, ...]) -> PlanView:
@@ -176,7 +182,9 @@ class _PlanModule(_Module):
         arguments += [keyword("tags", strings(plan.tags))] if plan.tags else []
         arguments += constants({"severity": plan.severity})
         arguments += constants({"about": plan.about or None, "seed": plan.seed})
-        arguments += constants({"simulator": plan.simulator, "version": MODULE})
+        arguments += constants(
+            {"simulator": plan.simulator, "stress": plan.stress, "version": MODULE}
+        )
         comment = self.marks.at(plan.path, plan.line)
         return lay_out(Statement(spread(planc("plan", *arguments)), "PLAN = ", comment=comment))
 
@@ -188,15 +196,13 @@ class _PlanModule(_Module):
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
         function = signature(f"async def {test}", typed, "None")
         function += ScenarioBodyWriter(self.names, local, self.marks).body(node)
-        decorator = self.decorator(node, parameters, evident_needs("\n".join(function)))
+        decorator = self.decorator(node, parameters)
         lines: list[str] = []
         for each in (decorator, *self.tables(node, parameters)):
             lines += lay_out(Statement(each, "@", comment=comment))
         return Block((*lines, *function), function=True)
 
-    def decorator(
-        self, node: m.Scenario, parameters: dict[str, str], evident: tuple[str, ...]
-    ) -> Code:
+    def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Code:
         title = _TitleExpressions(self.names, parameters).lower(node.title)
         arguments = [Argument(Variable("PLAN")), Argument(title)]
         for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
@@ -211,7 +217,7 @@ class _PlanModule(_Module):
         arguments += constants(
             {"severity": node.severity, "timeout": node.timeout, "seed": node.seed}
         )
-        arguments += constants({"simulator": node.simulator})
+        arguments += constants({"simulator": node.simulator, "stress": node.stress})
         arguments += [keyword("only_on", strings(node.only_on))] if node.only_on else []
         if node.skip_on:
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
@@ -221,14 +227,13 @@ class _PlanModule(_Module):
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
             arguments.append(keyword("units", Dict(tuple(named))))
-        # Two edits that each add a kind of fault would conflict in this list.
-        if (labels := needs(self.plan, node)) != evident:
-            arguments.append(keyword("needs", strings(labels)))
         if targets := pod_fault_targets(self.plan, node):
             kinds = (entry(kind, strings(names)) for kind, names in targets.items())
             arguments.append(keyword("fault_targets", Dict(tuple(kinds))))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
+        if self.states_facts:
+            arguments.append(keyword("facts", lower_facts(facts_of(self.plan, node))))
         return spread(planc("scenario", *arguments))
 
     def run(self, function: str | m.Client) -> Code:
@@ -265,6 +270,18 @@ class _TitleExpressions(Expressions):
             unit = UNITS.get(reference.type)
             return planc("amount", column, Constant(unit)) if unit else column
         return super().reference(reference)
+
+
+def lower_facts(facts: Facts) -> Code:
+    sets = {
+        "features": frozenset(each.value for each in facts.features),
+        "properties": facts.properties,
+        "measures": facts.measures,
+        "faults": facts.faults,
+        "workloads": facts.workloads,
+    }
+    given = [keyword(name, strings(tuple(sorted(each)))) for name, each in sets.items() if each]
+    return planc("facts", *given, *constants({"delivery_limit": facts.delivery_limit or None}))
 
 
 def row_of(cells: tuple[Argument, ...]) -> Code:

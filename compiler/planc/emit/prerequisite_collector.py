@@ -1,30 +1,8 @@
-"""Collector of the faults, metrics and user Python code that a scenario needs, so that the runtime
-can check them first.
-"""
+"""Collector of the fault targets and the user code that the runtime checks before a scenario."""
 
 from __future__ import annotations
 
-import ast
-
 from planc import model as m
-from planc.python_syntax import syntax_tree
-from planc.vocabulary import MEASURES
-from planc_vocabulary.faults import ON_PORT
-from planc_vocabulary.io_steps import AT_STEP
-from planc_vocabulary.scenario_needs import needs_among
-
-
-def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
-    """Return the faults that a scenario injects and the measures that it samples from nodes."""
-    found: dict[str, None] = {}
-    for part in m.walk_scenario(plan, scenario):
-        match part:
-            case m.FaultInjection(name=name, port=port, trigger=trigger):
-                found |= dict.fromkeys((name, ON_PORT) if port else (name,))
-                found |= dict.fromkeys((AT_STEP,) if trigger else ())
-            case m.Measure(name=name) if MEASURES[name].of_nodes:
-                found[MEASURES[name].identifier] = None
-    return tuple(sorted(found))
 
 
 def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str, ...]]:
@@ -32,15 +10,6 @@ def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str
     clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)
     has_pods = any(isinstance(each, m.Cluster) and each.pods for each in clusters)
     return m.fault_targets(plan, scenario) if has_pods else {}
-
-
-def evident_needs(function: str) -> tuple[str, ...]:
-    """Return the needs that the runtime reads from the calls of `planc` in a test function."""
-    return needs_among(
-        node.attr
-        for node in ast.walk(syntax_tree(function))
-        if isinstance(node, ast.Attribute) and getattr(node.value, "id", None) == "planc"
-    )
 
 
 def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:

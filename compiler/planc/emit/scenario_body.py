@@ -92,7 +92,7 @@ class ScenarioBodyWriter:
 
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
-            code, prefix = in_scenario(self.exprs, node.call), "await "
+            code, prefix = in_scenario(self.exprs, node.call, is_bound=True), "await "
         else:
             is_fetched = any(map(_fetches, m.walk(node.value)))
             method, prefix = ("s.fetch", "await ") if is_fetched else ("s.let", "")

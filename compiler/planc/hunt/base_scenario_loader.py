@@ -228,14 +228,15 @@ class _PlanLoader:
             line=node.span.line,
             title=scenario.name,
             header=tuple(
-                each for each in header if _has_keyword(each, "owner", "tags", "severity")
+                each for each in header if _has_keyword(each, "owner", "tags", "severity", "stress")
             ),
             uses=tuple(self._needed_libraries((*roots, *declarations))),
             declarations=declarations,
             settings=tuple(
                 each
                 for each in node.body
-                if isinstance(each, n.Cluster) or _has_keyword(each, "mortal", "only on", "skip on")
+                if isinstance(each, n.Cluster)
+                or _has_keyword(each, "mortal", "stress", "only on", "skip on")
             ),
             covers=next(
                 (e for e in node.body if isinstance(e, n.Ids) and e.word == "covers"), None

@@ -35,6 +35,7 @@ _FIXED_CHOICES: Mapping[str, tuple[str, ...]] = {
     "method": HTTP_METHODS,
     "signal": SIGNALS,
     "severity": SEVERITIES,
+    "stress": ("on", "off"),
     "backend": tuple(BACKENDS),
     "property": tuple(HISTORY_PROPERTIES),
     "model": MODELS,

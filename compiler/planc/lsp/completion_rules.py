@@ -44,6 +44,7 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("MACHINE", r"BY$", "operation of client"),
     ("MACHINE", r"^INITIAL$|ARROW$|^(?:NAME COMMA )*$", "state"),
     ("", r"^SEVERITY$", "severity"),
+    ("", r"^STRESS$", "stress"),
     ("", r"^COVERS(?: .*COMMA)?$", "cover"),
     ("", r"^CATCHES(?: .*COMMA)?$", "plant"),
     ("", r"^TAGS(?: .*COMMA)?$", "tag"),

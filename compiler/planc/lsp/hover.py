@@ -58,7 +58,7 @@ def describe_name(
     match resolved.kind:
         case "function":
             return describe_function(resolved.name)
-        case "backend" | "outcome" | "word" | "field" | "severity" | "route" | "hook":
+        case "backend" | "outcome" | "word" | "field" | "severity" | "stress" | "route" | "hook":
             return ""
         case "rule":
             return describe_rule(resolved.name)

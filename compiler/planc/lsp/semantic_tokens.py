@@ -31,6 +31,7 @@ _TOKEN_TYPES = {
     "state": ("enumMember", 0), "function": ("function", 4), "field": ("property", 0),
     "word": ("variable", 4), "tag": ("enumMember", 0), "cover": ("enumMember", 0),
     "backend": ("enumMember", 4), "outcome": ("enumMember", 4), "severity": ("enumMember", 4),
+    "stress": ("enumMember", 4),
     "route": ("enumMember", 4), "hook": ("enumMember", 4), "rule": ("enumMember", 4),
     "node": ("variable", 0),
 }  # fmt: skip

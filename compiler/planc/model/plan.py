@@ -47,6 +47,7 @@ class Scenario(Item):
     timeout: float | None = None
     seed: int | None = None
     simulator: int | None = None
+    stress: bool | None = None
     only_on: tuple[str, ...] = ()
     skip_on: tuple[tuple[str, str], ...] = ()
     """Backend and reason."""
@@ -92,6 +93,7 @@ class Plan(Part):
     about: str = ""
     seed: int | None = None
     simulator: int | None = None
+    stress: bool | None = None
     allows: tuple[Suppression, ...] = ()
     uses: tuple[str, ...] = ()
     """The sorted paths of all other files that the plan depends on."""
@@ -102,6 +104,10 @@ class Plan(Part):
     declarations: tuple[AnyDeclaration, ...]
     """Its own declarations and those that it uses from libraries, in dependency order."""
     scenarios: tuple[Scenario, ...]
+
+    def stress_of(self, scenario: Scenario) -> bool | None:
+        """Return the `stress` setting that applies. None leaves it to the backend."""
+        return self.stress if scenario.stress is None else scenario.stress
 
     def declaration(self, key: str) -> AnyDeclaration:
         """Return the declaration with this key, which must exist."""

@@ -19,7 +19,9 @@ def eject(plan: m.Plan, scenario: m.Scenario, path: str) -> str:
     single_scenario_plan = plan.changed(
         path=path, scenarios=(scenario,), declarations=_dependencies(plan, scenario), allows=()
     )
-    lines = _MARK.sub("", emit(single_scenario_plan).text).splitlines(keepends=True)
+    # Stated facts would be stale after the first edit, so the runtime derives them from the body.
+    module = emit(single_scenario_plan, states_facts=False)
+    lines = _MARK.sub("", module.text).splitlines(keepends=True)
     return "".join(lines[2:]).replace("\n\n\n\n", "\n\n\n").lstrip("\n")
 
 

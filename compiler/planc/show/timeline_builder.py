@@ -55,7 +55,8 @@ class Timeline:
 
 def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Timeline:
     """Build the timeline of a scenario."""
-    result = Timeline(scenario.name, scenario.span.line)
+    note = {True: " (stress on)", False: " (stress off)", None: ""}[plan.stress_of(scenario)]
+    result = Timeline(scenario.name + note, scenario.span.line)
     walker = _TimelineBuilder(plan, source_text, result)
     end = walker.steps(scenario.body, 0.0)
     walker.finish(end)

@@ -41,6 +41,7 @@ _NAMES_WHEN_CALLED = frozenset(
         "DRAIN",
         "EVICT",
         "INJECT",
+        "STRESS",
     }
 )
 """Keywords that are names before `(`, so that older plans with such faults or operations parse."""

@@ -580,7 +580,7 @@ class Setting(Node):
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
     workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
-    scenario: severity timeout seed mortal · mock: port · machine: client state initial ·
+    scenario: severity timeout seed stress mortal · mock: port · machine: client state initial ·
     schedule: given (Text).
     """
 

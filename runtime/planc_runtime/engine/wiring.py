@@ -93,14 +93,13 @@ from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_runtime.workloads.volleys import Volleys
+from planc_vocabulary.scenario_facts import Feature
 
 
 def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
@@ -109,7 +108,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     recorder = Recorder(config, summary, events)
     topology = Topology(world)
     faults = ActiveFaults(topology, config.line, recorder.emit)
-    first_value = FIRST_ID if "appears" in names_in(config.declaration.body) else 1
+    first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)
     oplog = OperationLog(values=UniqueCounter(first_value))
@@ -272,10 +271,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     upgrader = Upgrader(topology, context, faults, versions, waiter, on_injected, rollouts)
     is_running_system = isinstance(world, InjectsThroughHooks)
     # The first fault depends on the responses that a load has received so far.
-    body = config.declaration.body
-    oplog.is_watched |= is_running_system and bool(
-        fault_kinds_in(body) or "inject" in names_in(body)
-    )
+    oplog.is_watched |= is_running_system and bool(config.declaration.facts.faults)
     volleys = Volleys(volley_occasions(config))
     injectors = partial(
         FaultInjector,

@@ -14,6 +14,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.scenario_facts import Feature
 
 CAPABILITIES = {
     kind: definition.capability
@@ -55,7 +56,7 @@ def require_hook(kind: str, world: World, declaration: ScenarioDeclaration) -> N
     services = (nodes.service for cluster in declaration.clusters for nodes in cluster.members)
     offered = any(hook_for(kind, hook_names(service.hooks)) for service in services)
     # The services of a scenario's own clusters are known only when it runs.
-    if not offered and "cluster" not in declaration.body.__code__.co_names:
+    if not offered and Feature.OWN_CLUSTER not in declaration.facts.features:
         raise no_hook(world.name, kind, "a node")
 
 

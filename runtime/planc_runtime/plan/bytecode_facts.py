@@ -6,13 +6,16 @@ API and its arguments, so the names of workloads and the texts of marks have no 
 
 from __future__ import annotations
 
+import dis
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from types import CodeType, FunctionType
 from typing import Any
 
 from planc_runtime.plan.bytecode_terms import Form, Term, terms_in
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.entities import Client, StateMachine, Workload
 from planc_runtime.plan.flows import Flow, FlowExpect
 from planc_runtime.plan.library_loader import is_library_name
 from planc_vocabulary.faults import FAULTS
@@ -147,6 +150,71 @@ def _delivery_limit(terms: Sequence[Term]) -> float:
                 if measure in limits:
                     limits[measure] = limit
     return max(limits.values(), default=0.0)
+
+
+def result_is_assigned(depth: int) -> bool:
+    """Return whether the caller (`depth` frames up) assigns the result that it awaits.
+
+    `reply = await s.call(...)` inspects the outcome itself, whereas `await s.call(...)` requires
+    success. The bytecode distinguishes them even if the source has since changed or been deleted.
+    """
+    frame = sys._getframe(depth)
+    return _is_assigned(frame.f_code, frame.f_lasti)
+
+
+@lru_cache(maxsize=1024)
+def _is_assigned(code: CodeType, after: int) -> bool:
+    for instruction in dis.get_instructions(code):
+        if instruction.offset > after:
+            if instruction.opname == "POP_TOP":
+                return False
+            if instruction.opname.startswith("STORE_"):
+                return True
+    return False
+
+
+def inferred_requirements(
+    body: Callable[..., Any],
+) -> tuple[tuple[str, ...], tuple[str, ...], tuple[Client, ...]]:
+    """Return the API functions, user functions and Python clients in a module of version 1."""
+    words: dict[str, None] = {}
+    functions: dict[str, None] = {}
+    clients: dict[Client, None] = {}
+    names = body.__globals__
+    for code in _codes(body.__code__, names, set()):
+        words.update(dict.fromkeys(_api_names(code)))
+        functions.update(dict.fromkeys(_functions(code)))
+        for name in code.co_names:
+            match names.get(name):
+                case Client() as client:
+                    clients[client] = None
+                case Workload(client=client) | StateMachine(client=client):
+                    clients[client] = None
+    python = tuple(client for client in clients if client.python is not None)
+    return tuple(words), tuple(functions), python
+
+
+def _api_names(code: CodeType) -> Iterator[str]:
+    """Yield the attributes that the code loads from `planc`, ignoring those of other objects."""
+    owner = ""
+    for instruction in dis.get_instructions(code):
+        if instruction.opname == "EXTENDED_ARG":
+            continue
+        if owner == "planc" and isinstance(instruction.argval, str):
+            yield instruction.argval
+        owner = str(instruction.argval) if "GLOBAL" in instruction.opname else ""
+
+
+def _functions(code: CodeType) -> Iterator[str]:
+    """Yield the references passed to `.python(`: the first string constant after that name."""
+    awaited = False
+    for instruction in dis.get_instructions(code):
+        if instruction.argval == "python" and "CONST" not in instruction.opname:
+            awaited = True
+        elif awaited and isinstance(instruction.argval, str):
+            awaited = False
+            if ":" in instruction.argval:
+                yield instruction.argval
 
 
 # --- the frozen load policy of simulators 1 to 7, whose histories depend on these exact sets ---

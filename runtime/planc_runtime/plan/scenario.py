@@ -17,7 +17,7 @@ from typing import Any, Protocol
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.bytecode_facts import facts_of
+from planc_runtime.plan.bytecode_facts import facts_of, result_is_assigned
 from planc_runtime.plan.compound_expr import Items
 from planc_runtime.plan.entities import (
     Client,
@@ -33,8 +33,9 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.scenario_requirements import declare_requirements, evident_needs
-from planc_vocabulary.scenario_facts import Facts
+from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
+from planc_vocabulary.module_header import generated_from
+from planc_vocabulary.scenario_facts import Facts, Feature
 
 
 @dataclass(frozen=True, eq=False)
@@ -73,6 +74,10 @@ class ScenarioDeclaration:
     def facts(self) -> Facts:
         # Not at import time, because a hand-written body may use names that are defined below it.
         return self.stated_facts or facts_of(self.body)
+
+    def must_succeed(self, may_fail: bool) -> bool:
+        """Return whether a failed step ends the scenario. Only the step's method may call this."""
+        return not (may_fail or (self.stated_facts is None and result_is_assigned(depth=3)))
 
     @property
     def function(self) -> str:
@@ -114,9 +119,15 @@ class Scenario(Protocol):
         """Execute an action and wait for its duration."""
 
     async def call(
-        self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
+        self,
+        client: Client,
+        op: str,
+        *args: Any,
+        on: Any = None,
+        origin: Any = None,
+        may_fail: bool = False,
     ) -> Expr:
-        """Call an operation; raises StepFailed when it does not end ok."""
+        """Call an operation. Raises StepFailed if it does not end ok, unless it `may_fail`."""
 
     async def http(
         self,
@@ -128,10 +139,11 @@ class Scenario(Protocol):
         body: Any = None,
         timeout: Any = None,  # noqa: ASYNC109
         origin: Any = None,
+        may_fail: bool = False,
     ) -> Expr:
         """Send an HTTP request. The result has status, headers, json, text and latency."""
 
-    async def exec(self, text: Any, on: Any = None) -> Expr:
+    async def exec(self, text: Any, on: Any = None, *, may_fail: bool = False) -> Expr:
         """Run a program; the result has exit, output, errors."""
 
     async def python(self, ref: str, *args: Any) -> Expr:
@@ -223,6 +235,26 @@ PARAMETERS = "planc_parameters"
 DECLARATION = "planc_scenario"
 
 
+def facts(
+    *,
+    features: Sequence[str] = (),
+    properties: Sequence[str] = (),
+    measures: Sequence[str] = (),
+    faults: Sequence[str] = (),
+    workloads: Sequence[str] = (),
+    delivery_limit: float = 0.0,
+) -> Facts:
+    """State what the compiler has found in a scenario."""
+    return Facts(
+        frozenset(map(Feature, features)),
+        frozenset(properties),
+        frozenset(measures),
+        frozenset(faults),
+        frozenset(workloads),
+        delivery_limit,
+    )
+
+
 def scenario(
     plan: Plan,
     title: Any,
@@ -242,6 +274,7 @@ def scenario(
     mortal: bool = False,
     idle_faults: bool = False,
     units: Mapping[str, str] | None = None,
+    facts: Facts | None = None,
     needs: Sequence[str] | None = None,
     user_code: Sequence[str | Client] = (),
     python: Sequence[str | Client] = (),
@@ -249,7 +282,8 @@ def scenario(
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `needs` lists the faults and measures that the body uses, unless it calls exactly those itself.
+    `facts` count only in a module with the header of generated code, since any other may have been
+    edited. `needs` lists the faults and sampled measures in earlier modules.
     `user_code` lists the Python functions and clients that it may run. `python` is the name of
     `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
     which a kind of fault is confined, so that other pods get no agent for it.
@@ -257,9 +291,6 @@ def scenario(
     location = caller_location()
 
     def decorate(body: Body) -> Any:
-        if needs is not None or plan.version > 1:
-            words = evident_needs(body) if needs is None and plan.version > 3 else needs or ()
-            declare_requirements(body, words, (*user_code, *python))
         declaration = ScenarioDeclaration(
             plan,
             title,
@@ -282,7 +313,15 @@ def scenario(
             units=units or {},
             location=location,
             fault_targets=fault_targets or {},
+            stated_facts=facts if facts and generated_from(location.file) else None,
         )
+        if needs is not None or plan.version > 1:
+            is_derived = needs is None and plan.version > 3
+            declare_requirements(
+                body,
+                lambda: needs_of(declaration.facts) if is_derived else needs or (),
+                (*user_code, *python),
+            )
         return _as_test(declaration)
 
     return decorate

@@ -66,5 +66,5 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 def _comparison_key(scenario: m.Scenario) -> Any:
     own = tuple(each.changed(key="", name="") for each in scenario.own_clusters)
-    backends = (scenario.only_on, tuple(name for name, _ in scenario.skip_on))
-    return shape((scenario.loops, scenario.cases, own, scenario.clusters, backends, scenario.body))
+    settings = (scenario.stress, scenario.only_on, tuple(name for name, _ in scenario.skip_on))
+    return shape((scenario.loops, scenario.cases, own, scenario.clusters, settings, scenario.body))

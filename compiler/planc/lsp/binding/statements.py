@@ -199,7 +199,7 @@ class StatementBinder(ScopeRecorder):
     def setting(self, node: n.Setting) -> None:
         """Visit a setting. A keyword argument, such as a severity, is not resolved as a name."""
         for each in node.arguments:
-            if node.word in ("severity", "route") and isinstance(each, n.Name):
+            if node.word in ("severity", "stress", "route") and isinstance(each, n.Name):
                 self.name(each, Undeclared(node.word, each.id))
             elif node.word != "header" or not isinstance(each, n.Name):
                 self.visit_all(each)

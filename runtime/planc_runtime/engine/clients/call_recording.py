@@ -24,6 +24,7 @@ from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.scenario_facts import Feature
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """The verbs that change a key. The checkers can draw no conclusion from any other verb."""
@@ -132,13 +133,11 @@ def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
 
 
 def _records_all_calls(config: ScenarioConfig, client: Client, name: str) -> bool:
-    referenced_names = config.declaration.body.__code__.co_names
+    facts = config.declaration.facts
     operation = client.operations.get(name)
     # A built-in property has no model for other verbs, but the plan's own function may.
-    is_usable = operation is not None and (
-        operation.meaning.verb in VERBS or {"is_", "is_not"}.isdisjoint(referenced_names)
-    )
-    return is_usable and "history" in referenced_names and "run" not in referenced_names
+    is_usable = operation is not None and (operation.meaning.verb in VERBS or not facts.properties)
+    return is_usable and Feature.HISTORY in facts.features and not facts.workloads
 
 
 def _concerns_a_load(

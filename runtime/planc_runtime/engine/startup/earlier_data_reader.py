@@ -15,7 +15,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.plan.entities import Client, Cluster, Workload
 from planc_runtime.plan.library_loader import declared
 
@@ -36,7 +35,9 @@ class EarlierDataReader:
             return
         body, names = self.config.declaration.body, {cluster.name for cluster in clusters}
         loads = [each for each in declared(body.__globals__, Workload) if each.on.name in names]
-        used = {each.key_name for each in loads if each.name in names_in(body)}
+        used = {
+            each.key_name for each in loads if each.name in self.config.declaration.facts.workloads
+        }
         loads = [each for each in loads if each.key_name in used]
         verbs = {verb for each in loads for verb in keyless_verbs(each.client).values()}
         if verbs <= {"read"}:

@@ -12,6 +12,7 @@ from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import PlantedBug, Service
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.scope import Scope
+from planc_vocabulary.scenario_facts import Feature
 
 
 def planted(service: Service, wanted: Sequence[str]) -> PlantedBug | None:
@@ -60,7 +61,7 @@ def check_plant(config: ScenarioConfig) -> None:
         # The compiler has checked this, including clusters that the scenario starts itself.
         return
     services = {m.service for cluster in config.declaration.clusters for m in cluster.members}
-    own_clusters = "cluster" in config.declaration.body.__code__.co_names
+    own_clusters = Feature.OWN_CLUSTER in config.declaration.facts.features
     if (
         plant
         and not own_clusters

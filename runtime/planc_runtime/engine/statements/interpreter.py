@@ -42,7 +42,7 @@ from planc_runtime.plan.entities import (
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
 from planc_runtime.plan.lifecycle_settings import Dependency
-from planc_runtime.plan.location import SourceLocation, caller_location, result_is_assigned
+from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
@@ -142,12 +142,18 @@ class Interpreter:
     # --- steps ---------------------------------------------------------------------------------
 
     async def call(
-        self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
+        self,
+        client: Client,
+        op: str,
+        *args: Any,
+        on: Any = None,
+        origin: Any = None,
+        may_fail: bool = False,
     ) -> Expr:
         location = caller_location()
         self._recorder.emit_step(location, f"call {client.name}.{op}")
         step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
-        return await self._steps.request(step, must=not result_is_assigned())
+        return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
 
     async def http(
         self,
@@ -159,18 +165,20 @@ class Interpreter:
         body: Any = None,
         timeout: Any = None,  # noqa: ASYNC109
         origin: Any = None,
+        may_fail: bool = False,
     ) -> Expr:
         location = caller_location()
         self._recorder.emit_step(location, f"http {describe(method)} {describe(url)}")
         options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
         step = Step("http", (method, url), {**options, "origin": origin}, location)
-        return await self._steps.request(step, must=not result_is_assigned())
+        return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
 
-    async def exec(self, text: Any, on: Any = None) -> Expr:
+    async def exec(self, text: Any, on: Any = None, *, may_fail: bool = False) -> Expr:
         location = caller_location()
         self._recorder.emit_step(location, f"exec {describe(text)}")
         return await self._steps.request(
-            Step("exec", (text,), {"on": on}, location), must=not result_is_assigned()
+            Step("exec", (text,), {"on": on}, location),
+            must=self._config.declaration.must_succeed(may_fail),
         )
 
     async def python(self, ref: str, *args: Any) -> Expr:

@@ -24,10 +24,10 @@ from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_facts import Feature
 
 MAX_LAG = 0.1
 """The tolerated lag of the load generator, in seconds at the 99th percentile."""
@@ -38,11 +38,6 @@ Safety is checked by actual rather than scheduled times, so the load only has to
 """
 CLOCKS = frozenset({"skew", "jump"})
 """Faults that need no effect: a system that never reads its wall clock is immune to them."""
-_EXPECTATION_METHODS = frozenset(
-    {"expect", "eventually", "stays", "always", "never", "explore", "play"}
-    | {"do_expect", "do_eventually", "do_stays"}
-)
-"""The names by which a generated module states an expectation."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +67,7 @@ class InconclusiveReasons:
                 yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
         yield from self._unanswered_workloads()
         # A function of the plan that reads the history may expect every request to be refused.
-        is_judged = {"history", "python"} <= names_in(self.config.declaration.body)
+        is_judged = {Feature.HISTORY, Feature.PYTHON} <= self.config.declaration.facts.features
         if not is_judged and self.rejected_load.tested_nothing(self.recorder.summary.expectations):
             for text in self.rejected_load.descriptions():
                 yield Reason(kind=ResultKind.WORKLOAD_REJECTED, text=text)
@@ -95,7 +90,7 @@ class InconclusiveReasons:
     def _nothing_evaluated(self) -> Iterator[Reason]:
         """Yield a reason if the scenario has expectations but branched around all of them."""
         explained = self.recorder.summary.expectations or self.recorder.pending.omitted()
-        if not explained and _EXPECTATION_METHODS & names_in(self.config.declaration.body):
+        if not explained and Feature.EXPECTATION in self.config.declaration.facts.features:
             yield Reason(
                 kind=ResultKind.NOTHING_EVALUATED,
                 text="no expectation was evaluated: each one is in a branch that was not taken; "

@@ -201,6 +201,7 @@ outside = planc.mock(
     skip_on={"docker": "not yet"},
     mortal=True,
     user_code=["steps:do"],
+    facts=planc.facts(features=["check", "expectation", "own cluster", "python"]),
 )
 # ^
 @planc.for_values("size", sizes)
@@ -231,7 +232,13 @@ async def test_role_on_gets_with(
     )
 
     # > let token = call kv.read(role) on leader(inner)
-    token = await s.call(everything.kv, "read", role, on=planc.leader(inner))
+    token = await s.call(
+        everything.kv,
+        "read",
+        role,
+        on=planc.leader(inner),
+        may_fail=True,
+    )
 
     # > call kv.write("a", 1) on inner.n1
     await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))
@@ -242,6 +249,7 @@ async def test_role_on_gets_with(
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
         headers={"authorization": planc.text("Bearer ", token)},
         timeout=5.0,
+        may_fail=True,
     )
 
     # > http POST "http://{inner.n1.ip}/" json { a: 1, b: token }
@@ -258,7 +266,11 @@ async def test_role_on_gets_with(
     )
 
     # > let x = exec "ls {zone_name}" on any 2 of inner
-    x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))
+    x = await s.exec(
+        planc.text("ls ", zone_name),
+        on=planc.any_of(2, inner),
+        may_fail=True,
+    )
 
     # > python "steps:do"(1, token, [role, "x"], { a: role })
     await s.python(
@@ -288,6 +300,20 @@ async def test_role_on_gets_with(
     "statements",
     clusters=[store],
     user_code=[everything.bank, everything.custom],
+    facts=planc.facts(
+        features=["check", "expectation"],
+        faults=[
+            "crash",
+            "partition",
+            "partition_one_way",
+            "pause",
+            "restart",
+            "resume",
+            "skew",
+            "start",
+        ],
+        workloads=["closed", "registers"],
+    ),
 )
 async def test_statements(s: planc.Scenario) -> None:
 
@@ -510,39 +536,41 @@ async def test_statements(s: planc.Scenario) -> None:
     PLAN,
     "faults",
     clusters=[store],
-    needs=[
-        "bridge",
-        "corrupt",
-        "corrupt_messages",
-        "cut",
-        "drift",
-        "drop",
-        "duplicate",
-        "equivocate",
-        "exhaust_files",
-        "fail_fsync",
-        "fail_names",
-        "fill_disk",
-        "flap",
-        "flip_bits",
-        "isolate",
-        "jump",
-        "lie",
-        "limit",
-        "limit_memory",
-        "lose_unsynced",
-        "refuse",
-        "reorder",
-        "replay",
-        "restart",
-        "signal",
-        "silence",
-        "slow",
-        "slow_disk",
-        "start",
-        "stop",
-        "throttle_cpu",
-    ],
+    facts=planc.facts(
+        faults=[
+            "bridge",
+            "corrupt",
+            "corrupt_messages",
+            "cut",
+            "drift",
+            "drop",
+            "duplicate",
+            "equivocate",
+            "exhaust_files",
+            "fail_fsync",
+            "fail_names",
+            "fill_disk",
+            "flap",
+            "flip_bits",
+            "isolate",
+            "jump",
+            "lie",
+            "limit",
+            "limit_memory",
+            "lose_unsynced",
+            "refuse",
+            "reorder",
+            "replay",
+            "restart",
+            "signal",
+            "silence",
+            "slow",
+            "slow_disk",
+            "start",
+            "stop",
+            "throttle_cpu",
+        ],
+    ),
 )
 async def test_faults(s: planc.Scenario) -> None:
 
@@ -696,6 +724,36 @@ async def test_faults(s: planc.Scenario) -> None:
     clusters=[store],
     mocks=[billing],
     user_code=["checks:conserved_total", "checks:fine"],
+    facts=planc.facts(
+        features=[
+            "agrees",
+            "appears",
+            "check",
+            "durability",
+            "expectation",
+            "history",
+            "python",
+        ],
+        properties=["linearizable", "read-your-writes"],
+        measures=[
+            "availability",
+            "availability over time",
+            "downtime",
+            "error rate",
+            "goodput",
+            "latency",
+            "memory growth",
+            "metric",
+            "open files",
+            "open files growth",
+            "recovery",
+            "send lag",
+            "share",
+            "throughput",
+        ],
+        faults=["crash"],
+        workloads=["registers"],
+    ),
 )
 async def test_expectations(s: planc.Scenario) -> None:
 
@@ -708,7 +766,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     s.mark("a")
 
     # > let reply = http GET "http://example.org/"
-    reply = await s.http("GET", "http://example.org/")
+    reply = await s.http("GET", "http://example.org/", may_fail=True)
 
     # > mark "b"
     s.mark("b")
@@ -1101,11 +1159,21 @@ async def test_expectations(s: planc.Scenario) -> None:
     "every kind of service and client",
     clusters=[extras],
     user_code=[everything.custom, "steps:do"],
+    facts=planc.facts(
+        features=["check", "expectation", "python"],
+        faults=["flip_bits", "slow"],
+    ),
 )
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
 
     # > let value = call cache.read("k") on extras.p
-    value = await s.call(everything.cache, "read", "k", on=planc.node(extras, "p"))
+    value = await s.call(
+        everything.cache,
+        "read",
+        "k",
+        on=planc.node(extras, "p"),
+        may_fail=True,
+    )
 
     # > call lines.ping("{value}") on extras.p
     await s.call(
@@ -1179,6 +1247,7 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     "how calls end",
     clusters=[extras],
     user_code=["steps:is_done"],
+    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_how_calls_end(s: planc.Scenario) -> None:
 
@@ -1247,6 +1316,7 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     "an outside service is slow",
     clusters=[store],
     mocks=[outside],
+    facts=planc.facts(faults=["isolate", "slow"]),
 )
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
 
@@ -1271,6 +1341,11 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
     PLAN,
     "reads are fresh",
     clusters=[store],
+    facts=planc.facts(
+        features=["expectation"],
+        measures=["staleness", "throughput in bytes"],
+        workloads=["registers"],
+    ),
 )
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
 

@@ -100,11 +100,12 @@ def run_all(class_: planc.Expr) -> planc.Action:
     PLAN,
     "import os; print('x')",
     clusters=[s_],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_import_os_print_x(s: planc.Scenario) -> None:
 
     # > let global_ = call lambda.read(PLAN, planc)
-    global_ = await s.call(lambda_, "read", PLAN_, planc_)
+    global_ = await s.call(lambda_, "read", PLAN_, planc_, may_fail=True)
 
     # > let eval = global_
     eval_ = s.let("eval", global_)
@@ -126,6 +127,7 @@ async def test_import_os_print_x(s: planc.Scenario) -> None:
     PLAN,
     planc.text(planc.var("class_"), " in ", planc.var("def_")),
     clusters=[s_],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 # ^
 @planc.for_values("class_", [1, 2])
@@ -154,7 +156,7 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
     PLAN,
     "an inner name hides an outer one, for as long as its block lasts",
     clusters=[s_],
-    needs=["crash", "pause"],
+    facts=planc.facts(features=["check", "expectation"], faults=["crash", "pause"]),
 )
 async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
     s: planc.Scenario,

@@ -45,6 +45,13 @@ registers = planc.workload(
     clusters=[store],
     covers=["con-failover", "con-linear"],
     timeout=60.0,
+    facts=planc.facts(
+        features=["check", "durability", "expectation", "history"],
+        properties=["linearizable"],
+        measures=["availability", "latency", "recovery"],
+        faults=["crash", "partition", "slow"],
+        workloads=["registers"],
+    ),
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 

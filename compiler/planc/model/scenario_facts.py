@@ -1,0 +1,83 @@
+"""Collector of the facts of a scenario, including those of the named faults that it uses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc import model as m
+from planc_vocabulary.scenario_facts import COMPUTED_LIMIT, DELIVERY_LATENCY, Facts, Feature
+
+_DURABILITY = "no-lost-writes"
+
+
+def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
+    parts = list(m.walk_scenario(plan, scenario))
+    workloads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
+    features = {feature for part in parts for feature in _features(part)}
+    if any(_has_flow_check(plan, each) for each in workloads):
+        features.add(Feature.CHECK)
+    properties = frozenset(each.property for each in parts if isinstance(each, m.ExpectHistory))
+    return Facts(
+        frozenset(features),
+        properties=properties - {_DURABILITY},
+        measures=frozenset(each.name for each in parts if isinstance(each, m.Measure)),
+        faults=frozenset(each.name for each in parts if isinstance(each, m.FaultInjection)),
+        workloads=frozenset(each.name for each in workloads),
+        delivery_limit=max(map(_delivery_limit, parts)),
+    )
+
+
+def workloads_of(plan: m.Plan, run: m.Run) -> list[m.Workload]:
+    found = (plan.find(each.key) for each in run.workloads)
+    return [each for each in found if isinstance(each, m.Workload)]
+
+
+def _features(part: m.Part) -> Iterator[Feature]:
+    match part:
+        case m.Expect(expectation=m.ExpectMeasure()):
+            yield Feature.EXPECTATION
+        case (
+            m.Expect()
+            | m.Eventually()
+            | m.Stays()
+            | m.Always()
+            | m.Never()
+            | m.Explore()
+            | m.Play()
+        ):
+            yield from (Feature.EXPECTATION, Feature.CHECK)
+        case m.Invoke() | m.Bind() if part.call is not None:
+            yield Feature.CHECK
+        case m.ExpectHistory():
+            yield Feature.DURABILITY if part.property == _DURABILITY else Feature.HISTORY
+        case m.Reference(means="history"):
+            yield Feature.HISTORY
+        case m.ExpectAppears():
+            yield Feature.APPEARS
+        case m.ExpectAgrees():
+            yield Feature.AGREES
+        case m.For(largest=True):
+            yield Feature.FIND_LARGEST
+        case m.PythonCall():
+            yield Feature.PYTHON
+        case m.Cluster():
+            yield Feature.OWN_CLUSTER
+        case m.FaultInjection():
+            yield from (Feature.ON_PORT,) if part.port else ()
+            yield from (Feature.AT_STEP,) if part.trigger else ()
+
+
+def _has_flow_check(plan: m.Plan, workload: m.Workload) -> bool:
+    client, mix = plan.declaration(workload.client.key), dict(workload.mix)
+    assert isinstance(client, m.Client)
+    sent = tuple(each for each in client.operations if not mix or mix.get(each.name))
+    return any(isinstance(each, m.FlowExpect) for each in m.walk(sent))
+
+
+def _delivery_limit(part: m.Part) -> float:
+    if not isinstance(part, m.ExpectMeasure) or part.measure.name != DELIVERY_LATENCY:
+        return 0.0
+    match part.value:
+        case m.Constant(value=int() | float() as limit) if part.form != "within":
+            return limit
+    return COMPUTED_LIMIT

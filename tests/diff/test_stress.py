@@ -1,0 +1,34 @@
+"""`planc diff` compares the `stress` setting that is in effect for each scenario."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+from tests.diff.test_weaker_edits import PLAN, verdicts
+
+from planc.diff import Verdict
+
+
+def plan(header: str, own: str) -> str:
+    header, own = (each and f"stress {each}" for each in (header, own))
+    text = re.sub(r'(?m)^(plan ".*")$', rf"\1 {{ {header} }}", PLAN)
+    return re.sub(r"(?m)^(scenario .*\{)$", rf"\1\n  {own}", text)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "found"),
+    [
+        (("", ""), ("off", ""), {Verdict.WEAKER}),
+        (("on", ""), ("on", "off"), {Verdict.WEAKER}),
+        (("", "on"), ("", ""), {Verdict.WEAKER}),
+        (("", "off"), ("", ""), {Verdict.STRONGER}),
+        (("", ""), ("on", ""), {Verdict.STRONGER}),
+        (("", "off"), ("off", ""), set()),
+    ],
+)
+def test_an_edit_of_the_setting(
+    old: tuple[str, str], new: tuple[str, str], found: set[Verdict], tmp_path: Path
+) -> None:
+    assert verdicts(tmp_path, plan(*old), plan(*new)) == found
