@@ -219,3 +219,13 @@ def test_a_trial_uses_an_extended_cluster_of_a_bundled_library(project):
     assert 'use "planc/etcd"' in text
     plan = PlanFile("plans/hunt.plan", text)
     assert "def test_" in compile_plan(Project.find(), plan, project / "test_it.py")
+
+
+def test_trials_inherit_the_stress_setting(read, monkeypatch):
+    monkeypatch.setitem(globals(), "HEAD", HEAD.replace('"Raft"', '"Raft" { stress on }'))
+    [base] = read(f"stress off\n{LOAD_WITH_CRASH}")
+
+    header, _, scenario = " ".join(print_plan(Trial(base, (), 1000, 1)).split()).partition("use ")
+
+    assert "stress on" in header
+    assert scenario.count("stress off") == 1

@@ -6,19 +6,22 @@ Only addresses and the implementation of calls are omitted.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from planc import model as m
+from planc.show.load_prose import explain_load
 from planc.show.operation_prose import explain_operations
 from planc.show.statement_prose import StatementDescriber
 from planc.show.text_formatting import SourceText, join_words, seconds
 
 
-def explain(plan: m.Plan, source_text: SourceText) -> str:
-    """Return a plan as Markdown."""
-    return _PlanDescriber(plan, source_text).plan_text()
+def explain(plan: m.Plan, source_text: SourceText, only: Sequence[m.Scenario] = ()) -> str:
+    """Return a plan as Markdown, with all of its scenarios or `only` some."""
+    return _PlanDescriber(plan, source_text).plan_text(only or plan.scenarios)
 
 
 class _PlanDescriber(StatementDescriber):
-    def plan_text(self) -> str:
+    def plan_text(self, scenarios: Sequence[m.Scenario]) -> str:
         plan = self.plan
         parts = [f"# {plan.title}", ""]
         if plan.about:
@@ -35,8 +38,8 @@ class _PlanDescriber(StatementDescriber):
             ]
         if faults := self.faults():
             parts += ["The plan declares these faults:", "", *faults, ""]
-        for each in plan.scenarios:
-            parts += [f"## {each.name}", "", self.scenario(each), ""]
+        for each in scenarios:
+            parts += [f"## {each.name}", "", self.scenario(each), "", *explain_load(plan, each), ""]
         return "\n".join(parts)
 
     def header(self) -> str:

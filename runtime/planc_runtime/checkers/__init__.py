@@ -17,6 +17,7 @@ from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, whole_flows
+from planc_vocabulary.final_read_properties import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 
 if TYPE_CHECKING:
     from planc_runtime.history import Verdict
@@ -68,25 +69,6 @@ _CHECKER_PATHS = {
     "replicas-equal": "replica_convergence:replicas_equal",
     "no-acknowledged-write-lost": "lost_writes:no_acknowledged_write_lost",
 }
-
-
-NEED_FINAL_READS = frozenset(
-    {
-        "set-total",
-        "counter-total",
-        "at-least-once",
-        "exactly-once",
-        "ordered-per-sender",
-        "no-acknowledged-write-lost",
-    }
-)
-"""Checkers that need a `final_read` of every key after all faults are healed. If a key cannot be
-read, the checker reports what it could not check.
-"""
-
-
-NEED_FINAL_READS_OF_EACH_NODE = frozenset({"replicas-equal"})
-"""Checkers that need a final read of every key from each node separately."""
 
 
 STREAM_PROPERTIES = frozenset(

@@ -51,6 +51,7 @@ from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 
 CONNECT_SHARE = 0.5
@@ -121,6 +122,7 @@ class HttpTransport:
             applied = self.applied = applied or (
                 response.status == SEE_OTHER and is_unsafe(request)
             )
+            self._spec.added[Added.RESENT] += 1
             endpoint, request = redirect
         if applied and reply.outcome is Outcome.FAIL:
             # The operation took effect before the follow-up request failed.

@@ -19,6 +19,7 @@ from planc_runtime.clients.transport import RedirectingTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.additions import Added
 
 UNAUTHORIZED, FORBIDDEN = 401, 403
 _MAX_QUOTED = 120
@@ -98,7 +99,7 @@ class TokenAuthTransport:
             raise
         # Services refuse an unknown session in many ways, so only a new login shows the cause.
         await self._discard()
-        reply = await self._ask(endpoint, operation, scope)
+        reply = await self._ask_again(endpoint, operation, scope)
         if reply.succeeded:
             self._login.on_rejected(earlier, operation.name)
         return reply
@@ -112,7 +113,7 @@ class TokenAuthTransport:
             if not await self._logged_out(refusal) or fresh:
                 raise
             self._login.on_rejected(self._session, operation.name)
-            return await self._ask(endpoint, operation, scope)
+            return await self._ask_again(endpoint, operation, scope)
         if reply.fields.get("status") not in (UNAUTHORIZED, "UNAUTHENTICATED") or fresh:
             if reply.succeeded:
                 self._session.accepted = self._login.clock()
@@ -122,7 +123,11 @@ class TokenAuthTransport:
         rejected = not applied and reply.outcome is not Outcome.UNKNOWN
         self._login.on_rejected(self._session, operation.name)
         await self._discard()
-        return await self._ask(endpoint, operation, scope) if rejected else reply
+        return await self._ask_again(endpoint, operation, scope) if rejected else reply
+
+    async def _ask_again(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        self._spec.added[Added.RESENT] += 1
+        return await self._ask(endpoint, operation, scope)
 
     async def subscribe(
         self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
@@ -169,6 +174,7 @@ class TokenAuthTransport:
         """Log in. Every failure raises NotSent, because the operation itself has not been sent."""
         login = self._login
         operation = login.client.operations[login.operation]
+        self._spec.added[Added.LOGIN] += 1
         scope = dict(zip(operation.parameters, login.arguments, strict=True))
         try:
             reply = await self._login_transport.ask(endpoint, operation, scope)

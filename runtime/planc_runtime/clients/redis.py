@@ -38,6 +38,7 @@ from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_vocabulary.additions import Added
 
 _Encoder = Callable[[Arguments], bytes | None]
 _REPLY = frozenset({"reply"})
@@ -105,6 +106,7 @@ class RedisTransport:
             if (target := await self._redirected(response.error, endpoint, down)) is None:
                 break
             endpoint = target
+            self._spec.added[Added.RESENT] += 1
             response = await self._send(endpoint, request, asking=response.error.startswith("ASK "))
         if response.error is None:
             fields = {"reply": response.value}

@@ -30,6 +30,7 @@ from planc_runtime.clients.transport import (
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
+from planc_vocabulary.additions import Added
 
 PAUSE = 0.02
 """Seconds to wait after every node has refused, to avoid a busy loop against a dead cluster."""
@@ -175,6 +176,8 @@ class RoutedConnection:
             if self._avoids(endpoint) and not (sent and tries == 1):
                 can_retry = True
             else:
+                if self._misdirected(last):
+                    self._spec.added[Added.RESENT] += 1
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
             if last.reply_class is ReplyClass.LOGIN_FAILED:
                 login_failure = last

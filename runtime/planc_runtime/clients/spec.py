@@ -6,11 +6,13 @@ Plan expressions have become plain functions.
 from __future__ import annotations
 
 import os
+from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 
@@ -249,3 +251,5 @@ class ClientSpec:
     cookies: bool = False
     jar: CookieJar | None = None
     """The cookies of one logical client. With `cookies`, a connection creates it if needed."""
+    added: Counter[Added] = field(default_factory=Counter, compare=False)
+    """The counter of the logins and resent requests, which all clients of a run share."""

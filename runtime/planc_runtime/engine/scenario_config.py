@@ -1,8 +1,9 @@
-"""The immutable settings of one scenario run: its declaration, options, seed and paths."""
+"""The settings of one scenario run: its declaration, options, seed and paths."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections import Counter
+from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -11,6 +12,7 @@ from planc_runtime.engine.options import Options
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
+from planc_vocabulary.additions import Added
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +22,8 @@ class ScenarioConfig:
     seed: int
     folder: Path
     """The scenario's output folder."""
+    added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
+    """The requests that planc has added in this run. Whatever sends one counts it here."""
 
     @property
     def root(self) -> Path:

@@ -106,6 +106,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     # The state of the run.
     events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
     recorder = Recorder(config, summary, events)
+    summary.added = config.added
     topology = Topology(world)
     faults = ActiveFaults(topology, config.line, recorder.emit)
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
@@ -123,7 +124,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     user_code = UserCode(config, topology, recorder, oplog, overload)
     commands = NodeCommands(config, world, context)
     readiness = Readiness(config, world, context, user_code, commands)
-    status_probe = StatusProbe(context, user_code, commands)
+    status_probe = StatusProbe(context, user_code, commands, config.added)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
     exits.on_violation = lambda: recorder.node_exited(is_after_step=bool(faults.at_steps()))
@@ -214,7 +215,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         topology, context, oplog, phases, gauges, scraper, overload_check
     )
     baselines = Baselines(config, world, context, recorder, phases)
-    sources = SourceReader(fanout, executor)
+    sources = SourceReader(fanout, executor, config.added)
     cross_service_checks = CrossServiceChecks(context, oplog, phases, faults, overload, sources)
     overlap_check = OverlapCheck(oplog, phases)
     evaluator = ExpectationEvaluator(
@@ -353,7 +354,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         workload_values,
         upgrader,
     )
-    backlog = BacklogDrain(topology, context, oplog, phases, blocks)
+    backlog = BacklogDrain(topology, context, oplog, phases, blocks, config.added)
     searches = Searches(
         config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
     )

@@ -5,6 +5,7 @@ An entry's kind is stored in `extra`, so a history without flows and streams has
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 
 from planc_runtime.history.operation import Operation
@@ -63,3 +64,8 @@ def _is_checked(operation: Operation) -> bool:
     if kind == FLOW:
         return verb_of(operation) in VERBS
     return kind not in STREAM_KINDS and not operation.extra.get(INTERNAL)
+
+
+def count_requests(operations: Iterable[Operation]) -> int:
+    """Count operations, and in place of a flow its requests."""
+    return sum(kind_of(each) != FLOW for each in operations)

@@ -133,6 +133,7 @@ def _scenario_properties(summary: ScenarioSummary) -> dict[str, str]:
         "severity": summary.severity,
         "covers": ", ".join(summary.covers),
         "power": ", ".join(_powers(summary)),
+        **({"added": summary.added_line()} if summary.added else {}),
         **({"idle faults": idle_faults(summary)} if summary.idle_faults else {}),
     }
 

@@ -79,6 +79,8 @@ class ScenarioResult:
     duration: float = 0.0
     reach: str = ""
     """How often the run produced the conditions that some bugs need."""
+    added: str = ""
+    """The requests that planc added, without the routine probes."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -97,6 +99,7 @@ class ScenarioResult:
             skip=summary.skip,
             duration=summary.duration,
             reach=summary.reach_line,
+            added=summary.added_line(routine=False),
         )
 
     @property

@@ -17,6 +17,7 @@ from pydantic import Field
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
+from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.result_kinds import LATE, ResultKind
 from planc_vocabulary.rolled_back import RolledBack, describe_changes
@@ -198,6 +199,8 @@ class ScenarioSummary(Record):
     reasons: list[Reason] = Field(default_factory=list)
     """Everything besides the expectations that keeps the run from passing."""
     reach: list[Reached] = Field(default_factory=list)
+    added: dict[Added, int] = Field(default_factory=dict)
+    """The requests that planc sent besides the loads and steps of the plan."""
     skip: Literal["declared", "unavailable"] | None = None
     """Why it was skipped: the plan excludes it, or a program or capability is missing."""
     duration: float = 0.0
@@ -246,6 +249,10 @@ class ScenarioSummary(Record):
             low, high = min(each.count for each in nodes), max(each.count for each in nodes)
             parts.append(f"{low:,} to {high:,} answers from each of {len(nodes)} restarted nodes")
         return "; ".join(parts)
+
+    def added_line(self, *, routine: bool = True) -> str:
+        """Return the counts of `added` in one line, with or without the routine probes."""
+        return describe_added(self.added, routine=routine)
 
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder atomically, and return its path."""

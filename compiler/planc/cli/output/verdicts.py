@@ -47,6 +47,8 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
             title.append(f"\n{_first_line(outcome.because)}", "bright_black")
         elif outcome.verdict == "passed" and outcome.reach:
             title.append(f"\nreached: {_first_line(outcome.reach)}", "bright_black")
+        if outcome.added:
+            title.append(f"\nadded: {outcome.added}", "bright_black")
         for remark in outcome.remarks[:REMARKS]:
             title.append(f"\n{_first_line(remark)}", "yellow")
         table.add_row(

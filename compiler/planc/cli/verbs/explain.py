@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser
 from planc.cli.output.diagnostics import resolve_plans
@@ -14,6 +15,9 @@ from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.plan_paths import SUFFIX
 from planc.project.project import Project
+
+if TYPE_CHECKING:
+    from planc.model import Plan, Scenario
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -24,6 +28,7 @@ def main(arguments: Sequence[str]) -> int:
             "planc explain language",
             "planc explain partition",
             "planc explain plans/store.plan",
+            "planc explain plans/store.plan::test_a_crash_loses_nothing",
             "planc explain PLC0101",
             "planc explain fault-after-load",
         ],
@@ -45,6 +50,9 @@ def main(arguments: Sequence[str]) -> int:
     if (text := explain_word(query)) and not any(Path(query).rglob(f"*{SUFFIX}")):
         _print(text)
         return CLEAN
+    path, mark, scenario = query.partition(f"{SUFFIX}::")
+    if mark:
+        return _plan(path + SUFFIX, scenario)
     if query.endswith(SUFFIX) or os.path.exists(query):
         return _plan(query)
     rules = _rules()
@@ -63,7 +71,7 @@ def main(arguments: Sequence[str]) -> int:
     return CLEAN
 
 
-def _plan(path: str) -> int:
+def _plan(path: str, scenario: str = "") -> int:
     from planc.show.plan_prose import explain
     from planc.show.text_formatting import SourceText
 
@@ -73,8 +81,23 @@ def _plan(path: str) -> int:
     if not snapshot.plans:
         raise UsageError(f"`{path}` is a library", "name a plan that uses it")
     source_text = SourceText(snapshot.sources)
-    _print("\n".join(explain(plan, source_text) for plan in snapshot.plans.values()))
+    plans = snapshot.plans.values()
+    _print("\n".join(explain(plan, source_text, _named(plan, scenario)) for plan in plans))
     return CLEAN
+
+
+def _named(plan: Plan, query: str) -> Sequence[Scenario]:
+    """Return the scenario with a title or the name of a test, or all for an empty query."""
+    from planc.emit.python_names import name_all
+
+    if not query:
+        return plan.scenarios
+    known = dict(zip(name_all(plan)[1], plan.scenarios, strict=True))
+    known |= {each.name: each for each in plan.scenarios}
+    if found := known.get(query) or known.get(query.partition("[")[0]):
+        return [found]
+    help = suggestion(query, list(known), "`planc list` shows the titles")
+    raise UsageError(f"there is no scenario `{query}` in {plan.path}", help)
 
 
 def _rules() -> dict[str, Code]:

@@ -51,6 +51,7 @@ from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
+from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.platform_support import ON_LOCAL
 from planc_vocabulary.rolled_back import FLUSH
@@ -169,6 +170,7 @@ class CallExecutor:
         )
         nodes = next(filter(None, candidates), None) or await self._nodes(client, None)
         async with self._connection(client, nodes, TESTER) as connection:
+            self._config.added[Added.DUPLICATE] += 1
             called = self.as_tester(connection.invoke(earlier.f, earlier.args))
             return await log_call(
                 self._topology.world,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -16,6 +17,7 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary.additions import Added
 from planc_vocabulary.protocols import get_protocol
 
 
@@ -39,6 +41,7 @@ class SourceReader:
 
     fanout: Fanout
     executor: CallExecutor
+    added: Counter[Added]
     failing: dict[str, FailingQuery] = field(default_factory=dict)
     """The queries whose last attempt returned no data, by their descriptions."""
     answered: set[str] = field(default_factory=set)
@@ -59,6 +62,7 @@ class SourceReader:
         return found
 
     async def _read_one(self, step: Step) -> Any:
+        self.added[Added.POLL] += 1
         first, *rest = step.arguments
         try:
             if step.kind == "call":

@@ -7,6 +7,7 @@ only what has changed since.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
@@ -15,6 +16,7 @@ from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client
+from planc_vocabulary.additions import Added
 
 _COUNTING = frozenset({"increment", "decrement"})
 _TAKING = frozenset({"dequeue", "pop"})
@@ -41,6 +43,7 @@ class EarlierData:
     initial: Any
     is_counter: bool
     is_earlier_value: Callable[[Any], bool]
+    added: Counter[Added]
 
     def filtered(self, connection: Connection) -> Connection:
         return _FilteredConnection(connection, self)
@@ -79,6 +82,7 @@ class _FilteredConnection:
         for _ in range(_MAX_SKIPPED if verb in _TAKING else 0):
             if reply.outcome is not Outcome.OK or not earlier.is_earlier_value(reply.value):
                 return reply
+            earlier.added[Added.INITIAL_READ] += 1
             reply = await self._inner.invoke(operation, args)
         if verb in _TAKING:
             return replace(

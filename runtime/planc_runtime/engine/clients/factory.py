@@ -97,6 +97,7 @@ class ClientFactory:
             over=client.over,
             operations=with_flows(client, operations, scope),
             cookies=client.cookies,
+            added=self.config.added,
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
             timeout=number(client.timeout if timeout is None else timeout, scope),
             route=client.route,

@@ -7,6 +7,7 @@ end. In between it receives only roles, recoveries and the time to stop.
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
@@ -25,6 +26,7 @@ from planc_runtime.history.history import History
 from planc_runtime.linux.forked_worker import Channel, forked
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.unique_counter import UniqueCounter
+from planc_vocabulary.additions import Added
 
 _ABORT_TIMEOUT = 10.0
 """Seconds that an aborted process has to return its operations."""
@@ -36,6 +38,7 @@ class _WorkerResult:
     values: UniqueCounter
     processes: UniqueCounter
     overloaded: list[tuple[float, float]]
+    added: Counter[Added]
     load: LoadStats | None = None
     error: tuple[type[PlancError], dict[str, Any]] | None = None
     """The type and attributes of an error, because not every exception survives pickling."""
@@ -146,6 +149,7 @@ async def _receive(
         return None
     oplog.unmerged.append(result.columns)
     overload.spans += result.overloaded
+    worker.members[0].client.added.update(result.added)
     worker.values.merge(result.values)
     worker.processes.merge(result.processes)
     if result.error is not None:
@@ -161,7 +165,9 @@ async def _receive(
 
 async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> None:
     history, overload = History(), OverloadMonitor(worker.context.now)
-    result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans)
+    added = worker.members[0].client.added
+    added.clear()  # The parent has the counts from before the fork.
+    result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans, added)
     leaders: set[str] = set()
     replicas: set[str] = set()
     known = [

@@ -38,6 +38,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.bytecode_facts import names_in
@@ -48,6 +49,7 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.volleys import Volleys
 from planc_vocabulary import limits
+from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.system_calls.processes import FORKS_ANY_WORK
@@ -199,6 +201,7 @@ class LoadRunner:
             worker, history = self._worker(workload, spec, [node], 1), History()
             async with worker.connected() as connections:
                 await worker.drive(connections, history, None, None)
+            self.config.added[Added.RESTART_PROBE] += count_requests(history)
             if any(o.reply_class not in _NOT_WORKING for o in history):
                 return ""
             if self.context.now() > deadline:

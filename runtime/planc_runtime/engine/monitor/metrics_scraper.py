@@ -40,6 +40,7 @@ from planc_runtime.plan.requests import Command, Http, Python
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary.additions import Added
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0
@@ -213,6 +214,7 @@ class MetricsScraper:
     async def page(self, node: ClusterNode) -> str:
         """Fetch a node's metrics page. Raises ProbeFailed, Missing or OSError."""
         scope = self._context.scope().with_names(**node.names())
+        self._config.added[Added.SCRAPE] += 1
         request = node.service.metrics.request if node.service.metrics else default_request(node)
         match request:
             case Http():

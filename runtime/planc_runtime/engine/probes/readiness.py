@@ -37,6 +37,7 @@ from planc_runtime.plan.requests import (
     TcpOpen,
 )
 from planc_runtime.plan.scope import Missing, Scope
+from planc_vocabulary.additions import Added
 from planc_vocabulary.grpc.statuses import HEALTH_CHECK
 
 PAUSE = 0.02
@@ -213,6 +214,8 @@ class Readiness:
     async def probe(self, node: ClusterNode, ready: Ready) -> None:
         """Probe a node once. Raises NotReady."""
         scope = self.context.scope().with_names(**node.names())
+        if not isinstance(ready.probe, LogLine):
+            self.config.added[Added.READY_PROBE] += 1
         match ready.probe:
             case Http():
                 await _probe_http(node, ready, ready.probe, scope)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
@@ -23,6 +24,7 @@ from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary.additions import Added
 
 STATUS_TIMEOUT = 1.0
 """The timeout of a status probe in seconds. The node is then unknown until it responds again."""
@@ -35,6 +37,7 @@ class StatusProbe:
     context: EvalContext
     user_code: UserCode
     commands: NodeCommands
+    added: Counter[Added]
     _prepared: dict[Service, PreparedStatus] = field(default_factory=dict)
 
     def prepared(self, service: Service) -> PreparedStatus:
@@ -46,6 +49,7 @@ class StatusProbe:
         """Request a node's status. Raises ProbeFailed with the request and its result."""
         declared = node.service.status
         assert declared is not None
+        self.added[Added.STATUS_PROBE] += 1
         if isinstance(http := declared.request, Http):
             prepared = self.prepared(node.service)
             try:

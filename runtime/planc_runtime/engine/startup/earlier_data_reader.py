@@ -17,6 +17,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Cluster, Workload
 from planc_runtime.plan.library_loader import declared
+from planc_vocabulary.additions import Added
 
 _TIMEOUT = 30.0
 _RETRY = 0.2
@@ -46,7 +47,9 @@ class EarlierDataReader:
         for client, cluster in dict.fromkeys((each.client, each.on.name) for each in loads):
             if keyless_verbs(client):
                 initial = await self._initial(client, cluster)
-                earlier = EarlierData(client, initial, is_counter, self.oplog.is_earlier_value)
+                earlier = EarlierData(
+                    client, initial, is_counter, self.oplog.is_earlier_value, self.config.added
+                )
                 self.client_factory.earlier_data[client] = earlier
                 self.oplog.is_watched = True
 
@@ -64,7 +67,10 @@ class EarlierDataReader:
         connection = connect(spec, endpoints, clock=now, rng=self.config.rng("earlier data"))
         deadline = now() + _TIMEOUT
         try:
-            while (reply := await connection.invoke(name, ())).outcome is not Outcome.OK:
+            while True:
+                self.config.added[Added.INITIAL_READ] += 1
+                if (reply := await connection.invoke(name, ())).outcome is Outcome.OK:
+                    return reply.value
                 if now() > deadline:
                     raise CannotRun(
                         f"{client.name}.{name}() could not read the data of earlier runs: "
@@ -74,4 +80,3 @@ class EarlierDataReader:
                 await asyncio.sleep(_RETRY)
         finally:
             await connection.close()
-        return reply.value

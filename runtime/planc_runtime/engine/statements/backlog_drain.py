@@ -8,6 +8,7 @@ of `find largest` would measure the backlog of the previous one.
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -18,8 +19,10 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_runtime.plan.entities import Workload
+from planc_vocabulary.additions import Added
 
 LIMIT = 30.0
 """Seconds that a backlog may take to drain, or twice the trial's length if that is more."""
@@ -38,6 +41,7 @@ class BacklogDrain:
     oplog: OperationLog
     phases: RunPhases
     blocks: BlockRunner
+    added: Counter[Added]
 
     async def drain_backlog(self, workloads: Sequence[Workload], since: float) -> str:
         """Probe the service until it serves again. Return why it did not, or an empty string.
@@ -53,6 +57,7 @@ class BacklogDrain:
         while (now := self.context.now()) - began < limit:
             await self._probe(workloads)
             probes = self._operations(now)
+            self.added[Added.BACKLOG_PROBE] += count_requests(probes)
             unanswered = any(o.reply_class in OUT_OF_TIME for o in probes)
             if not unanswered and any(o.served for o in probes):
                 return ""

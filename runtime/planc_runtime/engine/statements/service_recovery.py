@@ -25,9 +25,11 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
+from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -97,12 +99,15 @@ class ServiceRecovery:
 
     async def _try_again(self, healed: float, proven: float | None) -> str:
         """Repeat each broken request. Return how one of them still fails, or ""."""
+        earlier = len(self.oplog.history)
         for workload in dict.fromkeys(each for each, _ in self._broken(healed, proven)):
             seconds = _BURST if workload.operations is None else None
             # A workload whose values have run out cannot be repeated.
             with contextlib.suppress(StepFailed, Inconclusive):
                 async with self.blocks.block([workload], seconds, None):
                     pass
+        probes = self.oplog.history.operations[earlier:]
+        self.config.added[Added.RECOVERY_PROBE] += count_requests(probes)
         for query in self._failing_queries(proven):
             await self.sources.read(self.sources.failing[query].step)
         # A rare operation of a mix may not have been sent again.

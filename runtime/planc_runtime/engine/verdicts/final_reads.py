@@ -36,6 +36,7 @@ from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Operation, Workload
+from planc_vocabulary.additions import Added
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""
@@ -328,8 +329,10 @@ class _Reader:
                 # An interface may accept only strings or only numbers, so the probe alternates.
                 value = f"probe-{number}" if number % 2 else number
                 pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
+                self.config.added[Added.PROBE_WRITE] += 1
                 asked, reply = write, await connection.invoke(write.name, pair)
                 if reply.succeeded:
+                    self.config.added[Added.PROBE_READ] += 1
                     asked, reply = read, await connection.invoke(read.name, (PROBE,))
                     reply = absences.interpreted(self.client, read.name, reply)
                     if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
@@ -383,6 +386,7 @@ class _Reader:
         while True:
             now = self.world.now()
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
+            self.config.added[Added.FINAL_READ] += 1
             reply = await connection.invoke(read.name, args)
             absent = is_not_found(self.client, read.name, reply)
             reply = self.absent_keys.interpreted(self.client, read.name, reply)

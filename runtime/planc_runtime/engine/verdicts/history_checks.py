@@ -44,6 +44,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_vocabulary.final_read_properties import NEED_DRAIN
 from planc_vocabulary.simulator_versions import CURRENT
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
@@ -100,7 +101,7 @@ class HistoryChecks:
         if reads_finals:
             await self.final_reads.read_finals(each_node=each_node)
             await self.final_reads.read_finals_of_calls(each_node=each_node)
-        if prop in OF_MESSAGES | {"ordered-per-sender"}:
+        if prop in NEED_DRAIN:
             await self.queue_drain.drain()
         verdict = await self.convergence.converged(check) if reads_finals else check()
         if prop in OF_MESSAGES:

@@ -27,6 +27,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
+from planc_vocabulary.additions import Added
 
 _DRAIN_TIMEOUT = 120.0
 """Seconds after which draining stops even if a queue still delivers messages."""
@@ -127,6 +128,7 @@ class QueueDrain:
         try:
             while repeats < _MAX_REDELIVERIES and now() <= deadline:
                 operation = Recorded(-1, process, name, consumer.args, now(), now(), means=means)
+                self.config.added[Added.DEQUEUE] += 1
                 self.oplog.history.begin(operation)
                 complete_operation(
                     operation,

@@ -1,0 +1,25 @@
+"""The properties of histories for which planc reads the data back after the load."""
+
+from __future__ import annotations
+
+NEED_FINAL_READS = frozenset(
+    {
+        "set-total",
+        "counter-total",
+        "at-least-once",
+        "exactly-once",
+        "ordered-per-sender",
+        "no-acknowledged-write-lost",
+    }
+)
+"""Checkers that need a `final_read` of every key after all faults are healed. If a key cannot be
+read, the checker reports what it could not check.
+"""
+
+
+NEED_FINAL_READS_OF_EACH_NODE = frozenset({"replicas-equal"})
+"""Checkers that need a final read of every key from each node separately."""
+
+
+NEED_DRAIN = frozenset({"at-least-once", "exactly-once", "queue-total", "ordered-per-sender"})
+"""Checkers that must tell a lost message from one that is still queued."""
