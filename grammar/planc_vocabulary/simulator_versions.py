@@ -18,7 +18,7 @@ READS_FIRST = 7
 """The first version whose loads meet every fault and call, and read first after a fault."""
 STRESS_RUNS = 8
 """The first version that measures in a declared run, and provokes races in a stress run."""
-CURRENT = 7
+CURRENT = 8
 VERSIONS = range(FIRST, CURRENT + 1)
 
 

@@ -13,6 +13,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_vocabulary.additions import Added
+from planc_vocabulary.scenario_runs import Run
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +25,7 @@ class ScenarioConfig:
     """The scenario's output folder."""
     added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
     """The requests that planc has added in this run. Whatever sends one counts it here."""
+    run: Run = Run.DECLARED
 
     @property
     def root(self) -> Path:

@@ -23,10 +23,11 @@ from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
-from planc_runtime.engine.loads.burst_policy import volley_occasions
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
+from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -98,8 +99,8 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
-from planc_runtime.workloads.volleys import Volleys
 from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 
 def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
@@ -191,7 +192,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         topology, context, recorder, observations, overload, observer, fanout, controls
     )
     explorer = StateMachineExplorer(topology, context, observer, executor, conditions)
-    reserved_keys = ReservedKeys(config, context, oplog, phases)
+    load_policy = _load_policy(config)(config, phases, faults)
+    reserved_keys = ReservedKeys(config, context, oplog, phases, load_policy.rules)
     final_reads = FinalReads(
         config, world, oplog, phases, client_factory, absent_keys, reserved_keys
     )
@@ -273,7 +275,6 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     is_running_system = isinstance(world, InjectsThroughHooks)
     # The first fault depends on the responses that a load has received so far.
     oplog.is_watched |= is_running_system and bool(config.declaration.facts.faults)
-    volleys = Volleys(volley_occasions(config))
     injectors = partial(
         FaultInjector,
         topology,
@@ -285,7 +286,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         controls.fault_injected,
         upgrader,
         before_fault=inconclusive.rejected_load.withhold_fault if is_running_system else None,
-        approach=volleys.approach,
+        approach=load_policy.approach,
     )
 
     # Start-up.
@@ -338,7 +339,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         client_factory,
         reserved_keys,
         RecoveryWatcher(context, faults, readiness),
-        volleys,
+        load_policy,
     )
     restarted_nodes = RestartedNodes(topology, oplog, phases, faults, load_runner)
     workload_values = WorkloadValues(config, world, context, phases, user_code)
@@ -411,3 +412,11 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         recovery,
         Reach(config, summary, overlap_check, restarted_nodes, Meetings(oplog, phases, faults)),
     )
+
+
+def _load_policy(config: ScenarioConfig) -> type[LoadPolicy]:
+    if is_at_least(STRESS_RUNS, config):
+        return LoadPolicy
+    from planc_runtime.engine.frozen_loads.policy import FrozenPolicy
+
+    return FrozenPolicy

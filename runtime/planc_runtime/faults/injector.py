@@ -72,8 +72,8 @@ Spawn = Callable[[Coroutine[Any, Any, None]], object]
 _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
 """True once `repeat every` has finished a round. Its last round is always cut off by the block."""
 
-Approach = Callable[[float, set[str]], Awaitable[None]]
-"""Waits some seconds for a fault or a step of one of some kinds."""
+Approach = Callable[[float, Sequence[Action]], Awaitable[None]]
+"""Waits some seconds for some actions."""
 
 
 class FaultInjector:
@@ -135,7 +135,7 @@ class FaultInjector:
         if self._approach is None:
             await asyncio.sleep(seconds)
         else:
-            await self._approach(seconds, _first_kinds(actions))
+            await self._approach(seconds, actions)
 
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
@@ -480,21 +480,6 @@ def is_triggered(action: Action) -> bool:
     if isinstance(action, Sequence_):
         return bool(action.actions) and all(map(is_triggered, action.actions))
     return isinstance(action, Fault) and action.trigger is not None
-
-
-def _first_kinds(actions: Sequence[Action]) -> set[str]:
-    """Return the kinds of the faults and steps with which some actions may begin."""
-    match next(iter(actions), None):
-        case Fault(kind=kind, trigger=None) | Step(kind=kind):
-            return {kind}
-        case Sequence_(actions=inner) | Repeat(actions=inner) | RepeatEvery(actions=inner):
-            return _first_kinds(inner)
-        case Together(actions=inner):
-            return {kind for each in inner for kind in _first_kinds([each])}
-        case Pick(choices=choices):
-            return {kind for each in choices for kind in _first_kinds(each.actions)}
-        case _:
-            return set()
 
 
 def _is_rolling(fault: Fault) -> bool:

@@ -7,7 +7,13 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass, derive_class
+from planc_runtime.interfaces.reply_class import (
+    BUSY,
+    BUSY_STATUSES,
+    SUCCEEDED,
+    ReplyClass,
+    derive_class,
+)
 
 
 @dataclass(slots=True)
@@ -35,6 +41,11 @@ class Reply:
     def succeeded(self) -> bool:
         """Return whether the response reported success, even if the effect or value is unknown."""
         return self.outcome is Outcome.OK or self.reply_class in SUCCEEDED
+
+    @property
+    def is_turned_away(self) -> bool:
+        """Whether it ended as a request to a healthy but busy service does."""
+        return self.reply_class in BUSY or self.fields.get("status") in BUSY_STATUSES
 
 
 class Connection(Protocol):

@@ -6,7 +6,7 @@ The common path runs in callbacks, without an asyncio task.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Iterator
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextvars import Context
 from dataclasses import dataclass, field
 from math import inf
@@ -23,20 +23,21 @@ from planc_runtime.interfaces.client import (
 )
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.workloads.bursts import BurstLog, Bursts, Member
 from planc_runtime.workloads.operation_generator import (
     GeneratedOperation,
     OperationGenerator,
     invocation_of,
 )
 from planc_runtime.workloads.request_journal import FlowJournal
-from planc_runtime.workloads.spec import LoadSpec
+from planc_runtime.workloads.spec import LoadSpec, Ramp
 
-_ATTENTION = 0.05
-"""Seconds after which a client leaves the fast path once, to join a burst or to change its node."""
+ATTENTION = 0.05
+"""Seconds after which a client leaves the fast path once, to change its node."""
 _IDENTITY = frozenset({"client", "sequence", "token"})
 """The roles of arguments by which a service recognizes a client."""
-_OK = Reply(Outcome.OK)
+
+Choose = Callable[[int], GeneratedOperation]
+"""Returns the next operation of a process."""
 
 
 @dataclass(slots=True)
@@ -53,7 +54,10 @@ class LoadStats:
     lags: list[float] = field(default_factory=list)
     """The load generator's own delay for each due operation, in seconds."""
     outcomes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
-    bursts: BurstLog = field(default_factory=BurstLog)
+    contends: bool = False
+    """True if the load was meant to send conflicting operations on one key together."""
+    turned_away: list[float] = field(default_factory=list)
+    """The times at which operations ended as they do if the service is busy."""
     nodes: tuple[str, ...] = ()
     """The nodes that its clients could choose from."""
 
@@ -68,8 +72,8 @@ class LoadStats:
         self.sent += part.sent
         self.given_up += part.given_up
         self.lags += part.lags
-        self.bursts.contends |= part.bursts.contends
-        self.bursts.pairs += part.bursts.pairs
+        self.contends |= part.contends
+        self.turned_away += part.turned_away
         for outcome, count in part.outcomes.items():
             self.outcomes[outcome] += count
 
@@ -88,7 +92,6 @@ class LoadContext:
     """The task group for operations on the slow path."""
     done: asyncio.Future[None]
     """Completes when all clients have finished."""
-    bursts: Bursts | None = None
 
     def fail(self, error: Exception) -> None:
         """Abort the workload with an unexpected exception."""
@@ -111,8 +114,14 @@ class Scheduler(Protocol):
     def failed(self, client: Client, now: float) -> None:
         """Assign the next operation to a client whose operation did not succeed."""
 
-    def hurry(self, bursts: Bursts, now: float) -> None:
-        """Have the next operation sent as soon as possible, to join a burst."""
+    def begin(self, clients: Sequence[Client], over: float) -> None:
+        """Take the clients of a load that ends at a time."""
+
+    async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
+        """Offer the operations of a load with a rate at their due times."""
+
+    def stop(self) -> None:
+        """Offer no more operations, and let those in flight finish."""
 
 
 class Client:
@@ -128,7 +137,6 @@ class Client:
         "_homing",
         "_host",
         "_index",
-        "_member",
         "_needs_replies",
         "_next",
         "_ok_completion",
@@ -155,7 +163,6 @@ class Client:
         self._connection = connection
         self._host = host
         self._homing = homing
-        self._member: Member | None = None
         self._attend_at = inf
         self._process = next(run.processes)
         self._op: GeneratedOperation
@@ -207,34 +214,19 @@ class Client:
         except Exception as error:
             self._run.fail(error)
 
-    def send_next(self, intended: float, now: float) -> None:
+    def send_next(self, intended: float, now: float, choose: Choose | None = None) -> None:
         """Send an operation and record it."""
-        bursts = self._run.bursts
         if self._homing is not None:
             self._return_home(self._homing, now)
         process = self._process
-        if bursts is None:
-            self._op = self._next(process)
-        else:
-            self._op, self._member = bursts.next(process, now)
-            self._attend_at = -inf if self._member else now + _ATTENTION
-        kind, args = self._op
+        kind, args = self._op = (choose or self._next)(process)
         self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
         self._send(kind.name, args, now)
-        if bursts is not None and bursts.wants_more:
-            if bursts.pause:
-                asyncio.get_running_loop().call_later(bursts.pause, self._hurry, bursts)
-            else:
-                self._scheduler.hurry(bursts, now)
-
-    def _hurry(self, bursts: Bursts) -> None:
-        if bursts.wants_more and not self._run.done.done():
-            self._scheduler.hurry(bursts, self._clock())
 
     def _return_home(self, homing: ReturnsHome, now: float) -> None:
         """Go back to a recovered node as a new session, since a sticky one would have stayed."""
-        self._attend_at = now + _ATTENTION
+        self._attend_at = now + ATTENTION
         if homing.go_home():
             shapes = self._run.spec.operations.values()
             if all(_IDENTITY.isdisjoint(shape.meaning.roles) for shape in shapes):
@@ -337,14 +329,10 @@ class Client:
         try:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
-            if self._member is not None:
-                self._member.ended(_OK, now)
             if self._needs_replies:
                 reply = Reply(Outcome.OK, value, node=node)
                 self._run.arguments.ended(self._op, self._process, reply)
             self._scheduler.idle(self, now)
-            if (bursts := self._run.bursts) is not None and bursts.may_chase:
-                self._hurry(bursts)
         except Exception as error:
             self._run.fail(error)
 
@@ -365,8 +353,8 @@ class Client:
         try:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
-            if self._member is not None:
-                self._member.ended(reply, now)
+            if reply.is_turned_away:
+                run.load.turned_away.append(now)
             if self._needs_replies:
                 run.arguments.ended(self._op, self._process, reply)
             if outcome is Outcome.UNKNOWN:

@@ -29,8 +29,9 @@ class Backlog(Rule):
         if op[0].meaning.verb != "dequeue" or key_of(op) not in self._queues:
             return op
         if self._waiting <= _MIN_BACKLOG:
-            return self._substitute("enqueue", key_of(op), process)
-        self._waiting -= 1
+            op = self._substitute("enqueue", key_of(op), process)
+        if op[0].meaning.verb == "dequeue":
+            self._waiting = max(0, self._waiting - 1)
         return op
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:

@@ -7,10 +7,10 @@ in near-linear time, and each read identifies its writer (Gibbons and Korach, 19
 from __future__ import annotations
 
 import itertools
+import math
 import random
 import time
 from bisect import bisect_right
-from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
@@ -19,17 +19,10 @@ from planc_runtime.history.operation_kinds import FLOW, KIND
 from planc_runtime.history.padding_compression import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.fault_rules import (
-    DirtyReads,
-    FaultReader,
-    FrozenKeys,
-    HeldLock,
-    LateWrites,
-    RoundAmounts,
-    SparedCounters,
-)
+from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.fencing_token_rule import FencingTokens
 from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
+from planc_runtime.workloads.mix import Mix
 from planc_runtime.workloads.nonempty_queue_rule import Backlog
 from planc_runtime.workloads.operation_rules import (
     GeneratedOperation,
@@ -38,29 +31,23 @@ from planc_runtime.workloads.operation_rules import (
     key_of,
     with_key,
 )
-from planc_runtime.workloads.session_read_rule import SessionReads
 from planc_runtime.workloads.spec import (
     IN_TURN,
     LARGEST_AMOUNT,
-    FaultRule,
     KeySpace,
     LoadSpec,
     OperationShape,
     ValueShape,
 )
-from planc_runtime.workloads.unread_change_rule import UnreadChanges
 from planc_runtime.workloads.value_pool import ValuePool
-from planc_runtime.workloads.visible_delete_rule import TimelyDeletes, VisibleDeletes
+from planc_vocabulary import load_rules
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
 
 _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""
 _REDRAWS = 100
-"""Attempts to draw a key that a burst does not use yet."""
-_MOST_BORROWED = 3
-"""The turns that a reading kind may take in advance. More would distort a mix with few reads."""
-_MOST_UNREAD = 4
+"""Attempts to draw a key that a clump does not use yet."""
 _TAKING = frozenset({"dequeue", "pop", "delete", "remove", "acquire", "release", "renew"})
 """An unknown outcome of one of these excuses a loss, or leaves a lock held."""
 
@@ -77,6 +64,7 @@ class OperationGenerator:
         values: Iterator[int],
         clock: Callable[[], float] = time.monotonic,
         faults: FaultReader | None = None,
+        total: float = math.inf,
     ) -> None:
         self._spec = spec
         self._rng = rng
@@ -87,165 +75,84 @@ class OperationGenerator:
             spec.values.generated[turn % len(spec.values.generated)]
             for turn in itertools.count(spec.part, spec.parts)
         )
-        self._borrowed: dict[str, list[OperationKind]] = {}
-        """The kinds that twins have displaced, by the name of the twin's kind."""
-        self._unread: deque[Any] = deque(maxlen=_MOST_UNREAD)
         self._known: dict[str, Any] = {}
         self._sequences: dict[int, Iterator[int]] = {}
-        shares = list(itertools.accumulate(spec.mix.values()))
         self._steps = [STEPS[verb] for verb in spec.steps.shares]
         self._step_shares = list(itertools.accumulate(spec.steps.shares.values()))
         self._value_pool = ValuePool(spec, rng)
-        kinds = [self._kind(name) for name in spec.mix]
-        self.kind = _chooser(kinds, shares, rng.random)
+        self._kinds = kinds = [self._kind(name) for name in spec.mix]
+        self._mix = Mix(kinds, list(spec.mix.values()), rng, total)
+        self.kind: Callable[[], OperationKind] = self._mix.next
         """Returns the kind of the next operation."""
         self._by_verb = {k.meaning.verb: k for k in reversed(kinds) if spec.mix[k.name]}
-        self.changes_data = not READING_VERBS.issuperset(self._by_verb)
         used = [kind for kind in kinds if spec.mix[kind.name]]
         self._reading = [kind for kind in used if kind.meaning.verb in READING_VERBS]
         self.interruptible = [k for k in used if k.meaning.verb not in READING_VERBS | _TAKING]
         """The kinds that change data, and whose interruption leaves the history decidable."""
-        self.may_fill_cache = all(
-            any(kind.meaning.key is not None for kind in each)
-            for each in (self._reading, self.interruptible)
-        )
-        """True if it both reads and changes single keys."""
-        self.rereads = spec.rereads
         self._elements: ReservedElements | None = None
         # A later rule can overrule the key that an earlier one has chosen.
-        self._rules: list[Rule] = []
-        if spec.bursts is not None and VisibleDeletes.applies_to(spec):
-            is_timely = spec.bursts.postpones_deletes
-            self._rules.append(TimelyDeletes(self._substitute) if is_timely else VisibleDeletes())
-        self._rules += [SessionReads()] if spec.rereads else []
-        self._rules += [*self._fault_rules(spec, clock, faults), *self._rules_for(spec, clock)]
+        self._rules = [*self._provoking_rules(clock, faults), *self._evidence_rules(spec, clock)]
+        self._offered: GeneratedOperation
+        """The operation that a rule is adjusting."""
         swaps = any("old" in k.meaning.roles for k in kinds)
         self.needs_replies = bool(self._value_pool or self._rules or swaps)
         """True if the generator needs the replies to earlier operations."""
 
     def next(self, process: int) -> GeneratedOperation:
         """Return the next operation of a process."""
-        kind = self._repaid_kind() if self._borrowed else self.kind()
+        kind = self.kind()
         return self._adjusted((kind, kind.arguments(process)), process)
 
-    def _adjusted(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        for rule in self._rules:
-            op = rule.adjust(op, process)
-        return op
-
-    def draw(self, process: int) -> tuple[GeneratedOperation, bool]:
-        """Like `next`, and return whether others may use its key, which no rule has chosen."""
-        op = self._steered(self._repaid_kind(), process)
-        adjusted = self._adjusted(op, process)
-        return adjusted, key_of(adjusted) == key_of(op)
-
-    def read_soon(self, burst: Sequence[GeneratedOperation]) -> None:
-        """Have the next reads look at what a burst changed, before a write hides the damage."""
-        keys = (key_of(op) for op in burst if op[0].meaning.verb not in READING_VERBS)
-        if self._spec.keys.distribution not in IN_TURN:
-            self._unread.extend(key for key in keys if key is not None and key not in self._unread)
-
-    def _steered(self, kind: OperationKind, process: int) -> GeneratedOperation:
-        op = kind, kind.arguments(process)
-        reads_key = kind.meaning.verb == "read" and kind.meaning.key is not None
-        return with_key(op, self._unread.pop()) if reads_key and self._unread else op
-
-    def for_volley(self, process: int, *, ahead: bool) -> GeneratedOperation:
-        """Return an operation of an `interruptible` kind. One that is `ahead` should end."""
-        kind = self._rng.choice(self.interruptible)
-        op = kind, kind.arguments(process)
-        if ahead:
-            return self._adjusted(op, process)
-        for rule in self._rules:
-            op = rule.adjust_volley(op, process)
-        return op
-
-    def rival(
-        self, leader: GeneratedOperation, process: int, *, twin: bool, opposite: bool = False
+    def _adjusted(
+        self,
+        op: GeneratedOperation,
+        process: int,
+        *,
+        keeps_key: bool = False,
+        meets_fault: bool = False,
     ) -> GeneratedOperation:
-        """Return an operation on the keys of another. A twin is of its kind; an opposite reads."""
-        wanted = leader[0] if twin else None
-        if opposite and self._reading:
-            wanted = self._rng.choice(self._reading)
-            wanted = wanted if len(self._borrowed.get(wanted.name, ())) < _MOST_BORROWED else None
-        kind = self._borrowed_kind(wanted)
-        keys = _keys_of(leader)
+        for rule in self._rules:
+            self._offered = op
+            if meets_fault:
+                op = rule.adjust_volley(op, process)
+            else:
+                op = rule.adjust_rival(op, process) if keeps_key else rule.adjust(op, process)
+        return op
+
+    def _on_keys(
+        self, kind: OperationKind, keys: Sequence[str], process: int
+    ) -> GeneratedOperation:
         if not keys:
-            op = kind, kind.arguments(process)
-        elif kind.meaning.verb == "txn":
-            op = kind, (self._transaction(keys),)
-        else:
-            op = kind, self._arguments_on(keys[0], kind.name, kind.meaning, process)
-            if twin and "target" in kind.meaning.roles and self._rng.random() < 0.5:
-                op = _reversed(leader, op)
-        for rule in self._rules:
-            op = rule.adjust_rival(op, process)
-        return op
+            return kind, kind.arguments(process)
+        if kind.meaning.verb == "txn":
+            return kind, (self._transaction(keys),)
+        return kind, self._arguments_on(keys[0], kind.name, kind.meaning, process)
 
-    def neighbour(
-        self, others: Sequence[GeneratedOperation], process: int, *, twin: bool = False
+    def _apart(
+        self, op: GeneratedOperation, others: Sequence[GeneratedOperation]
     ) -> GeneratedOperation:
-        """Return an operation on a key that some other operations do not use, if there is one."""
-        kind = self._borrowed_kind(others[0][0] if twin else None)
+        """Move an operation to a key that some others do not use, if there is one."""
         taken = {key_of(each) for each in others} - {None}
-        op = self._steered(kind, process)
-        may_redraw = self._spec.keys.distribution not in IN_TURN
-        for _ in range(_REDRAWS if may_redraw else 0):
+        for _ in range(0 if self._spec.keys.distribution in IN_TURN else _REDRAWS):
             if key_of(op) not in taken:
                 break
             op = with_key(op, self._keys.draw(for_write=True))
-        return self._adjusted(op, process)
-
-    def _borrowed_kind(self, wanted: OperationKind | None) -> OperationKind:
-        """Draw a kind, or give its turn to the wanted one, which pays it back later."""
-        kind = self._repaid_kind()
-        if wanted is None or kind is wanted:
-            return kind
-        self._borrowed.setdefault(wanted.name, []).append(kind)
-        return wanted
-
-    def _repaid_kind(self) -> OperationKind:
-        """Draw a kind. One that a twin has borrowed yields its turn, which keeps the mix."""
-        kind = self.kind()
-        if (displaced := self._borrowed.get(kind.name)) is None:
-            return kind
-        if len(displaced) == 1:
-            del self._borrowed[kind.name]
-        return displaced.pop()
+        return op
 
     @property
     def is_filling_keys(self) -> bool:
         """Whether the load takes its keys in turn, and has not yet used each of them."""
         return self._spec.keys.distribution in IN_TURN and not self._keys.has_wrapped
 
-    def _fault_rules(
-        self, spec: LoadSpec, clock: Callable[[], float], faults: FaultReader | None
+    def _provoking_rules(
+        self, clock: Callable[[], float], faults: FaultReader | None
     ) -> Iterator[Rule]:
-        # A forked worker does not learn of faults.
-        if faults is None or spec.parts > 1:
-            return
-        verbs = self._by_verb.keys()
-        reads_keys = "read" in verbs and self._by_verb["read"].meaning.key is not None
-        if FaultRule.UNREAD_CHANGES in spec.fault_rules and reads_keys and "write" in verbs:
-            is_measured = spec.bursts is not None and spec.bursts.measured
-            yield UnreadChanges(faults, None if is_measured else self._substitute)
-        if FaultRule.DIRTY_READS in spec.fault_rules and {"read", "write"} <= verbs:
-            yield DirtyReads(faults, self._substitute)
-        if FaultRule.LATE_WRITES in spec.fault_rules and {"read", "write"} <= verbs:
-            yield LateWrites(clock, reads_again=bool(spec.bursts and spec.bursts.orders_races))
-        if FaultRule.FROZEN_KEYS in spec.fault_rules:
-            yield FrozenKeys(spec, faults)
-        if FaultRule.ROUND_AMOUNTS in spec.fault_rules:
-            yield RoundAmounts(faults)
-        if FaultRule.SPARED_COUNTERS in spec.fault_rules and spec.keys.count > 1:
-            yield SparedCounters(spec, faults)
-        if FaultRule.HELD_LOCK in spec.fault_rules and {"acquire", "release"} <= verbs:
-            yield HeldLock(spec, faults, self._substitute)
+        return iter(())
 
-    def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
+    def _evidence_rules(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
         if spec.grants is not None:
             yield FencingTokens(spec, spec.grants, self._substitute)
-        if spec.backlog and Backlog.applies_to(spec):
+        if load_rules.BACKLOG in spec.rules and Backlog.applies_to(spec):
             yield Backlog(spec, self._substitute)
         if spec.reservation is not None and ReservedKeys.applies_to(spec):
             yield ReservedKeys(spec, spec.reservation, clock)
@@ -255,8 +162,13 @@ class OperationGenerator:
 
     def _substitute(self, verb: str, key: Any, process: int) -> GeneratedOperation:
         kind = self._by_verb[verb]
+        if not self._exchange(self._offered[0], kind):
+            return self._offered
         op = kind, kind.arguments(process)
         return op if key is None else with_key(op, key)
+
+    def _exchange(self, kind: OperationKind, wanted: OperationKind) -> bool:
+        return self._mix.exchange(kind, wanted, urgent=True)
 
     def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
         """Record the response to the operation that `next` returned for a process."""
@@ -348,32 +260,6 @@ class OperationGenerator:
             f = self._steps[min(at, len(self._steps) - 1)]
             steps.append([f, key, None if f == "r" else next(self._values)])
         return steps
-
-
-def _reversed(transfer: GeneratedOperation, other: GeneratedOperation) -> GeneratedOperation:
-    """Return a transfer in the opposite direction, which takes the same locks in another order."""
-    roles = transfer[0].meaning.roles
-    given = dict(zip(roles, transfer[1], strict=True))
-    ends = {"key": given["target"], "target": given.get("key", given["target"])}
-    return other[0], tuple(ends.get(role, arg) for role, arg in zip(roles, other[1], strict=True))
-
-
-def _keys_of(op: GeneratedOperation) -> list[str]:
-    kind, args = op
-    if kind.meaning.verb == "txn":
-        return [key for _, key, _ in args[0]]
-    pairs = zip(kind.meaning.roles, args, strict=True)
-    return [arg for role, arg in pairs if role in ("key", "part")]
-
-
-def _chooser(
-    kinds: Sequence[OperationKind], shares: Sequence[float], random: Callable[[], float]
-) -> Callable[[], OperationKind]:
-    """Return a function that chooses an operation kind by cumulative weights."""
-    total = shares[-1]
-    # If rounding exceeds the total weight, the last kind is chosen.
-    every = (*kinds, kinds[-1])
-    return lambda: every[bisect_right(shares, random() * total)]
 
 
 def invocation_of(shape: OperationShape, spec: LoadSpec) -> Invocation:

@@ -11,7 +11,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_vocabulary.operation_semantics import Meaning
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, eq=False, slots=True)
 class OperationKind:
     """The data that all operations of one name share."""
 
@@ -27,7 +27,10 @@ GeneratedOperation = tuple[OperationKind, tuple[Any, ...]]
 """An operation kind and its arguments."""
 
 Substitute = Callable[[str, Any, int], GeneratedOperation]
-"""Generates an operation of the mix by its verb, for a given key and process."""
+"""Generates an operation of the mix by its verb, for a given key and process.
+
+If the mix has none to spare, it returns the operation that the rule was given.
+"""
 
 
 class Rule:
@@ -38,7 +41,7 @@ class Rule:
         return op
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        """Like `adjust`, for an operation that should keep the key of its burst."""
+        """Like `adjust`, for an operation that should keep the key of its clump."""
         return self.adjust(op, process)
 
     def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
@@ -66,3 +69,21 @@ def with_key(op: GeneratedOperation, key: Any) -> GeneratedOperation:
     kind, args = op
     pairs = zip(kind.meaning.roles, args, strict=True)
     return kind, tuple(key if role in ("key", "part") else arg for role, arg in pairs)
+
+
+def reversed_transfer(
+    transfer: GeneratedOperation, other: GeneratedOperation
+) -> GeneratedOperation:
+    """Return a transfer in the opposite direction, which takes the same locks in another order."""
+    roles = transfer[0].meaning.roles
+    given = dict(zip(roles, transfer[1], strict=True))
+    ends = {"key": given["target"], "target": given.get("key", given["target"])}
+    return other[0], tuple(ends.get(role, arg) for role, arg in zip(roles, other[1], strict=True))
+
+
+def keys_of(op: GeneratedOperation) -> list[str]:
+    kind, args = op
+    if kind.meaning.verb == "txn":
+        return [key for _, key, _ in args[0]]
+    pairs = zip(kind.meaning.roles, args, strict=True)
+    return [arg for role, arg in pairs if role in ("key", "part")]

@@ -8,9 +8,9 @@ import math
 from collections import deque
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import Enum, auto
 from typing import Any
 
+from planc_vocabulary.load_rules import LoadRule
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 IN_TURN = ("sequential", "latest")
@@ -124,43 +124,6 @@ class Reservation:
     """True if every second reserved key is deleted again, so that its return would show."""
 
 
-@dataclass(frozen=True, slots=True)
-class BurstShape:
-    """The operations that a load sends together. See `workloads.bursts`."""
-
-    size: int
-    same_key: bool
-    """False if they must use different keys."""
-    measured: bool
-    """True if the scenario has measures. Bursts are then rare pairs, which can be corrected."""
-    chooses_kinds: bool = True
-    """False for the styles of simulator 3, whose pinned seeds keep their histories."""
-    reads_back: bool = False
-    """True if the next reads go to the keys that a burst has changed."""
-    orders_races: bool = False
-    """False for the styles of simulator 5 and earlier, and if the plan may rely on its keys."""
-    polls: bool = False
-    """True if chasers wait for a slow predecessor, and a session reads several times in a row."""
-    postpones_deletes: bool = False
-    """True if a delete waits until a key has a value."""
-    keeps_sessions: bool = False
-    """True if a check compares the operations of one client, so that some must outlast a fault."""
-    favours_client: bool = False
-    """True if one client gets most operations, so that a check can compare their order."""
-
-
-class FaultRule(Enum):
-    """See `workloads.fault_rules`."""
-
-    DIRTY_READS = auto()
-    FROZEN_KEYS = auto()
-    HELD_LOCK = auto()
-    LATE_WRITES = auto()
-    ROUND_AMOUNTS = auto()
-    SPARED_COUNTERS = auto()
-    UNREAD_CHANGES = auto()
-
-
 Grants = dict[Hashable, deque[Any]]
 """The latest fencing tokens of each lock, oldest first."""
 
@@ -189,20 +152,15 @@ class LoadSpec:
     operation.
     """
     reservation: Reservation | None = None
-    backlog: bool = False
-    """True if the workload keeps a backlog of messages in a queue."""
     grants: Grants | None = None
     """Shared by the loads of a scenario that acquires locks."""
     client_suffix: str = ""
     """The end of each client's name. A server may remember the clients of an earlier run."""
     subscribed: bool = False
     """True if the workload has subscribers, whose checkers need the role of every argument."""
-    bursts: BurstShape | None = None
-    fault_rules: frozenset[FaultRule] = frozenset()
-    sends_ahead: bool = False
-    """True if some operations of a volley are answered just before the fault."""
-    rereads: bool = False
-    """True if a client's reads prefer the key that it has just used."""
+    rules: frozenset[LoadRule] = frozenset()
+    shares_keys: bool = False
+    """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
 
     @property
     def key_prefix(self) -> str:
@@ -213,3 +171,15 @@ class LoadSpec:
     def most(self) -> float:
         """The number of operations after which it stops."""
         return math.inf if self.limit is None else len(range(self.part, self.limit, self.parts))
+
+    @property
+    def moves_keys(self) -> bool:
+        """Whether a rule may keep operations away from a key."""
+        return self.shares_keys and self.keys.distribution not in IN_TURN and self.limit is None
+
+    def operations_in(self, seconds: float | None) -> float:
+        """Return how many operations this process sends, or infinity if responses decide that."""
+        if self.rate is None or seconds is None:
+            return self.most
+        due = math.ceil(round(self.rate.due(seconds), 6))
+        return min(self.most, len(range(self.part, due, self.parts)))

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.workloads.fault_rules import ANSWERS, FaultReader, stores
+from planc_runtime.workloads.fault_rules import ANSWERS, stores
+from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.operation_rules import (
     GeneratedOperation,
     Rule,

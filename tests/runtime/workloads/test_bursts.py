@@ -5,8 +5,9 @@ from collections import Counter
 from types import SimpleNamespace
 
 import pytest
-
 from planc_runtime.engine.state.burst_correction import without_contention
+from planc_runtime.workloads.bursts import BurstLog, Bursts, Member
+
 from planc_runtime.engine.state.fault_periods import Period
 from planc_runtime.engine.verdicts.overlaps import count_overlaps
 from planc_runtime.history.history import History
@@ -15,7 +16,6 @@ from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, Ramp
-from planc_runtime.workloads.bursts import BurstLog, Bursts, Member
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import BurstShape
 

@@ -9,24 +9,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from planc_runtime.engine.loads.burst_policy import keeps_damage, seeks_conditions
+from planc_runtime.engine.loads.version_switches import keeps_evidence
 from planc_runtime.engine.nodes.template_rendering import number
-from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.capability_checks import fault_kinds_in
-from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.spec import LoadSpec, Reservation
-from planc_vocabulary.faults import HEALED_BY_START
-from planc_vocabulary.simulator_versions import FIRST
+from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
 
-_DURABILITY = frozenset({"no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost"})
-_OF_DATA = frozenset({"linearizable", "set-total"})
-_OF_QUEUES = frozenset({"linearizable", "at-least-once", "exactly-once", "queue-total"})
 _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
 _MAX_KEYS = 200
@@ -37,13 +30,6 @@ measure the store's memory or disk usage.
 _MIN_PAUSE = 0.05
 
 
-def keeps_evidence(config: ScenarioConfig) -> bool:
-    """Return whether loads may reserve keys. The replay of an older finding must send the same
-    operations.
-    """
-    return simulator_version(config.declaration, config.options) != FIRST
-
-
 @dataclass(frozen=True, slots=True)
 class ReservedKeys:
     """Policy for the keys that a load reserves as evidence."""
@@ -52,24 +38,19 @@ class ReservedKeys:
     context: EvalContext
     oplog: OperationLog
     phases: RunPhases
+    rules: frozenset[LoadRule]
 
     def with_evidence(self, spec: LoadSpec, workload: Workload, seconds: float | None) -> LoadSpec:
         """Return a load that keeps the evidence which the expectations of its scenario need."""
         if not keeps_evidence(self.config):
             return spec
         body = self.config.declaration.body
-        durable = not _DURABILITY.isdisjoint(names_in(body))
-        if "replicas-equal" in strings_in(body) and fault_kinds_in(body):
-            # Later writes would repair what a replica has missed during a fault.
-            durable |= seeks_conditions(self.config)
-        restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
-        expected = strings_in(body) if restarts else set()
-        spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))
+        durable, spec = RESERVED_KEYS in self.rules, replace(spec, rules=self.rules)
         loads = (workload, *declared(body.__globals__, Workload))
         sharing = [each for each in loads if each.key_name == workload.key_name]
         if _sends_tokens(spec) and any(_sends(each, "acquire") for each in sharing):
             spec = replace(spec, grants=self.oplog.grants.setdefault(workload.key_name, {}))
-        if not (durable or _OF_DATA & expected) or self.reader_of(workload) is None:
+        if not (durable or FIRST_WRITE in self.rules) or self.reader_of(workload) is None:
             return spec
         run = max(place for place, each in enumerate(self.phases.workloads) if each is workload)
         first = self.first_reserved(workload) + run * _RANGE
@@ -82,9 +63,7 @@ class ReservedKeys:
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:
         """Return whether a load deletes some reserved keys, which a restart could bring back."""
-        kinds = fault_kinds_in(self.config.declaration.body)
-        restarts = not HEALED_BY_START.isdisjoint(kinds)
-        return restarts and keeps_damage(self.config) and _sends(workload, "delete")
+        return KEPT_DELETES in self.rules and _sends(workload, "delete")
 
     def key_prefix(self, workload: Workload) -> str:
         """Return the name of a workload's keys in this run.

@@ -18,12 +18,11 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
-from planc_runtime.workloads.drive import drive
-from planc_runtime.workloads.fault_rules import FaultReader
+from planc_runtime.workloads.drive import Sender, drive
+from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.unique_counter import UniqueCounter
-from planc_runtime.workloads.volleys import Volleys
 
 
 class LoadClient(NamedTuple):
@@ -43,11 +42,13 @@ class LoadWorker:
     endpoints: Sequence[Endpoint]
     values: UniqueCounter
     processes: UniqueCounter
+    sender: Sender
+    stream: str
+    """The name of its random streams."""
     recoveries: Recoveries | None = None
     """None if the clients never return to a node."""
     start: asyncio.Barrier | None = None
     """The barrier at which a block waits until the clients of all its loads are connected."""
-    volleys: Volleys | None = None
     faults: FaultReader | None = None
     _homings: list[Homing] = field(default_factory=list, init=False)
 
@@ -74,7 +75,7 @@ class LoadWorker:
 
     def _connect(self, member: LoadClient) -> Connection:
         rng, clock = (
-            self.context.rng("client", self.spec.name, member.position),
+            self.context.rng("client", self.stream, member.position),
             self.context.now,
         )
         homing = None
@@ -114,12 +115,12 @@ class LoadWorker:
             self.hosts,
             history=history,
             clock=self.context.now,
-            rng=self.context.rng("workload", spec.name, len(self.phases.blocks), *part),
+            rng=self.context.rng("workload", self.stream, len(self.phases.blocks), *part),
             values=self.values,
             processes=self.processes,
             seconds=seconds,
             until=until,
             homings=self._homings,
-            volleys=self.volleys,
+            sender=self.sender,
             faults=self.faults,
         )

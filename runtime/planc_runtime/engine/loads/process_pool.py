@@ -1,7 +1,7 @@
 """Pool of forked processes that generate the load of one workload in parallel.
 
 Each process reports that it is ready, waits for the start signal, and returns its operations at the
-end. In between it receives only roles, recoveries and the time to stop.
+end. In between it receives only roles, recoveries, faults and the time to stop.
 """
 
 from __future__ import annotations
@@ -24,10 +24,12 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.linux.forked_worker import Channel, forked
+from planc_runtime.workloads.fault_state import FaultReader, FaultState
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.additions import Added
 
+_FAULT_POLL = 0.01
 _ABORT_TIMEOUT = 10.0
 """Seconds that an aborted process has to return its operations."""
 
@@ -110,6 +112,14 @@ async def _coordinate(
             await recoveries.changed.wait()
             broadcast("recoveries", recoveries.counts)
 
+    async def publish_faults(faults: FaultReader) -> None:
+        published = None
+        while True:
+            if (state := faults()) != published:
+                published = state
+                broadcast("faults", state)
+            await asyncio.sleep(_FAULT_POLL)
+
     if until is not None:
         until.add_done_callback(
             lambda done: None if done.cancelled() else broadcast("until", done.result())
@@ -117,6 +127,8 @@ async def _coordinate(
     publishers = [asyncio.create_task(publish_roles())]
     if worker.recoveries is not None:
         publishers.append(asyncio.create_task(publish_recoveries(worker.recoveries)))
+    if worker.faults is not None:
+        publishers.append(asyncio.create_task(publish_faults(worker.faults)))
     receivers = [
         asyncio.create_task(_receive(worker, channel, oplog, overload)) for channel in channels
     ]
@@ -179,9 +191,10 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
         for each in worker.endpoints
     ]
     start_signal, until = asyncio.Event(), asyncio.get_running_loop().create_future()
+    faults = worker.faults() if worker.faults else FaultState(False, 0, 0, 0)
 
     async def drive() -> None:
-        own = replace(worker, endpoints=known)
+        own = replace(worker, endpoints=known, faults=lambda: faults)
         async with own.connected() as connections:
             channel.say(None)
             await start_signal.wait()
@@ -189,6 +202,7 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
             result.load = await own.drive(connections, history, seconds, until)
 
     async def listen() -> None:
+        nonlocal faults
         while True:
             match await channel.hear():
                 case "roles", new_leaders, new_replicas:
@@ -198,6 +212,8 @@ async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> 
                     start_signal.set()
                 case "recoveries", counts if worker.recoveries is not None:
                     worker.recoveries.counts |= counts
+                case "faults", state:
+                    faults = state
                 case "until", moment:
                     until.set_result(moment)
                 case _:

@@ -13,18 +13,13 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.burst_policy import (
-    burst_shape,
-    orders_races,
-    rereads,
-    seeks_conditions,
-)
-from planc_runtime.engine.loads.fault_rule_policy import fault_rules, fault_state
 from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
+from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
+from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
@@ -47,7 +42,6 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
-from planc_runtime.workloads.volleys import Volleys
 from planc_vocabulary import limits
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import READING_VERBS
@@ -75,7 +69,7 @@ class LoadRunner:
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher
-    volleys: Volleys
+    policy: LoadPolicy
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
@@ -121,6 +115,7 @@ class LoadRunner:
         until: asyncio.Future[float] | None = None,
         generated: Sequence[Any] = (),
         start: asyncio.Barrier | None = None,
+        is_alone: bool = True,
     ) -> LoadStats:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
@@ -129,16 +124,12 @@ class LoadRunner:
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)
-        spec = replace(spec, bursts=burst_shape(self.config, workload, spec, seconds))
-        spec = replace(spec, fault_rules=fault_rules(self.config, spec))
-        spec = replace(
-            spec, rereads=rereads(self.config, spec), sends_ahead=orders_races(self.config)
-        )
+        spec, sender = self.policy.prepare(workload, spec, seconds, is_alone=is_alone)
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
         worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
-        worker = replace(worker, faults=partial(fault_state, self.faults, self.volleys))
+        worker = replace(worker, sender=sender, faults=self.policy.fault_state)
         await self.faults.extend_to_new_hosts()
         names = tuple(each.node for each in worker.endpoints)
         homes = [each for each in nodes if each.name in names[: spec.clients]]
@@ -149,7 +140,7 @@ class LoadRunner:
             if is_sticky and seeks_conditions(self.config)
             else nullcontext()
         ) as recoveries:
-            worker = replace(worker, recoveries=recoveries, start=start, volleys=self.volleys)
+            worker = replace(worker, recoveries=recoveries, start=start)
             load = await self._drive(workload.client, worker, parts, seconds, until)
         return replace(load, nodes=names)
 
@@ -247,6 +238,8 @@ class LoadRunner:
             where,
             self.oplog.values,
             self.oplog.processes,
+            self.policy.plain,
+            self.policy.stream_of(workload),
         )
 
     def _processes(self, workload: Workload, clients: int) -> int:

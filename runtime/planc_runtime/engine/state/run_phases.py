@@ -8,8 +8,6 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
-from planc_runtime.engine.state.burst_correction import without_contention
-from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -51,13 +49,6 @@ class RunPhases:
     @property
     def measured_history(self) -> History:
         """The operations that measures are computed from, without steps and subscribers."""
-        pairs = [p for b in self.measured_blocks for load in b.loads for p in load.bursts.pairs]
-        if not pairs:
-            return self._history_of_loads()
-        faults, starts = fault_periods(self._faults), [block.start for block in self.blocks]
-        return without_contention(self._history_of_loads(), pairs, faults, starts)
-
-    def _history_of_loads(self) -> History:
         if self.since == -math.inf and not self._oplog.has_steps:
             return self._oplog.history
         return self._oplog.history.where(

@@ -176,6 +176,7 @@ class BlockRunner:
 
                 def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
                     run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
+                    run = partial(run, is_alone=len(workloads) == 1)
                     return [
                         group.create_task(run(w, until=reached, generated=values[w], start=start))
                         for w in workloads

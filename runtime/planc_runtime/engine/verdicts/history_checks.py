@@ -9,7 +9,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.checkers.windowed_history import windowed
-from planc_runtime.engine.loads.key_reservation_policy import keeps_evidence
+from planc_runtime.engine.loads.version_switches import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog

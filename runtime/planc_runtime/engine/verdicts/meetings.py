@@ -46,7 +46,7 @@ class Meetings:
         loads = [load for block in self.phases.blocks for load in block.loads]
         spread = {load.name for load in loads if len(load.nodes) > 1}
         sticky = {w.name for w in self.phases.workloads if w.client.route == "sticky"} & spread
-        contending = sorted({load.name for load in loads if load.bursts.contends} & sticky)
+        contending = sorted({load.name for load in loads if load.contends} & sticky)
         if contending and not self._have_met_on_a_node():
             yield (
                 f"no two requests of {contending[0]} overlapped on one node, so no race within a "

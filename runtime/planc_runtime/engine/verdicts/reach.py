@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.engine.loads.burst_policy import seeks_conditions
+from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -42,7 +42,7 @@ class OverlapCheck:
         count = count_overlaps(self.oplog.history, workloads)
         names = {each.name for each in workloads}
         loads = (load for block in self.phases.blocks for load in block.loads)
-        contending = [load.name for load in loads if load.bursts.contends and load.name in names]
+        contending = [load.name for load in loads if load.contends and load.name in names]
         if contending and not count:
             reason = (
                 f"no two conflicting operations of {contending[0]} overlapped, so no race could "
@@ -57,7 +57,7 @@ class OverlapCheck:
     def counts(self, *, is_checked: bool) -> Iterator[Reached]:
         """Yield the overlaps of the whole run if a property or the load's bursts concern them."""
         loads = (load for block in self.phases.blocks for load in block.loads)
-        if is_checked or any(load.bursts.contends for load in loads):
+        if is_checked or any(load.contends for load in loads):
             count = count_overlaps(self.oplog.history, self.phases.workloads)
             text = f"{'at least ' * (count >= ENOUGH)}{plural(count, 'overlap')} on one key"
             yield Reached(condition="overlap", count=count, text=text)

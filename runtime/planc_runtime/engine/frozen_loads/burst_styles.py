@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
-from planc_runtime.workloads.operation_generator import OperationGenerator
-from planc_runtime.workloads.spec import BurstShape
+from planc_runtime.engine.frozen_loads.generator import BurstGenerator
+from planc_runtime.engine.frozen_loads.steering import BurstShape
 
 
 class Style(NamedTuple):
@@ -54,7 +54,7 @@ _POLLING_SESSION = _SESSION._replace(chasers=("twin", "read", "read", "read"))
 """A value may go back for only a moment, and a client must read both before and during it."""
 
 
-def styles_for(shape: BurstShape, generator: OperationGenerator) -> tuple[Style, ...]:
+def styles_for(shape: BurstShape, generator: BurstGenerator) -> tuple[Style, ...]:
     """Return the styles of a load, in their order."""
     if not generator.changes_data:
         return (SPREAD,)

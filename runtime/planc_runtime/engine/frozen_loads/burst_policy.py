@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks
-from planc_runtime.engine.replay_command import simulator_version
+from planc_runtime.engine.frozen_loads.steering import BurstShape
+from planc_runtime.engine.loads.flow_expectations import flow_checks
+from planc_runtime.engine.loads.policy import repeats_keys
+from planc_runtime.engine.loads.version_switches import is_at_least, seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.plan.entities import Workload
-from planc_runtime.workloads.spec import IN_TURN, BurstShape, LoadSpec
+from planc_runtime.workloads.spec import IN_TURN, LoadSpec
 from planc_vocabulary.faults import FAULTS, INTERRUPTING
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
@@ -18,7 +20,6 @@ from planc_vocabulary.simulator_versions import (
     MEETS_FAULTS,
     ORDERS_RACES,
     READS_FIRST,
-    SEEKS_CONDITIONS,
 )
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
@@ -26,41 +27,35 @@ _PROPERTIES = frozenset({"is_", "no_acknowledged_write_is_lost"})
 _OF_DATA = _PROPERTIES | {"history", "appears", "agrees", "call", "do_call"}
 """The names by which a generated module examines what the operations have done."""
 _MEASURES = frozenset(row.function or "measure" for row in MEASURES.values() if not row.of_nodes)
+_ERROR_MEASURES = frozenset({"availability", "availability_over_time", "error_rate"})
 _RECOVERY = frozenset({"recovery"})
 _DISTURBING = (frozenset(FAULTS) - {"resume", "start"}) | {"call", "http", "exec"}
 """The faults, and the steps that may start work which races with the load, such as a compaction."""
 _SIZE = 4
 """A race for the last item needs a burst at that moment, so most operations are in one."""
-_CLOSED_LOOP_OPERATIONS = 1000
-"""The number of operations that is assumed if neither a rate nor a limit gives it."""
-
-
-def seeks_conditions(config: ScenarioConfig) -> bool:
-    """Return whether loads may send bursts and return to nodes. A pinned seed keeps its history."""
-    return _is_at_least(SEEKS_CONDITIONS, config)
 
 
 def volley_occasions(config: ScenarioConfig) -> frozenset[str]:
     """Return the kinds of actions before which loads add operations. Measures allow none."""
     measures = _MEASURES.intersection(names_in(config.declaration.body))
-    if not _is_at_least(MEETS_FAULTS, config) or not measures <= _RECOVERY:
+    if not is_at_least(MEETS_FAULTS, config) or not measures <= _RECOVERY:
         return frozenset()
     return _DISTURBING if reads_first(config) else INTERRUPTING
 
 
 def keeps_damage(config: ScenarioConfig) -> bool:
     """Return whether loads may change operations so that the damage of a fault stays visible."""
-    return _is_at_least(KEEPS_DAMAGE, config) and bool(volley_occasions(config))
+    return is_at_least(KEEPS_DAMAGE, config) and bool(volley_occasions(config))
 
 
 def orders_races(config: ScenarioConfig) -> bool:
     """Return whether loads may choose an operation by those that came just before it."""
-    return _is_at_least(ORDERS_RACES, config)
+    return is_at_least(ORDERS_RACES, config)
 
 
 def reads_first(config: ScenarioConfig) -> bool:
     """Return whether loads may read their latest changes after a fault, before they go on."""
-    return _is_at_least(READS_FIRST, config)
+    return is_at_least(READS_FIRST, config)
 
 
 def rereads(config: ScenarioConfig, spec: LoadSpec) -> bool:
@@ -71,11 +66,6 @@ def rereads(config: ScenarioConfig, spec: LoadSpec) -> bool:
     return is_checked and may_move and orders_races(config)
 
 
-def _is_at_least(wanted: int, config: ScenarioConfig) -> bool:
-    version = simulator_version(config.declaration, config.options)
-    return version is None or version >= wanted
-
-
 def burst_shape(
     config: ScenarioConfig, workload: Workload, spec: LoadSpec, seconds: float | None
 ) -> BurstShape | None:
@@ -83,12 +73,12 @@ def burst_shape(
     names = names_in(config.declaration.body)
     checked_flows = {name for name, _ in flow_checks(workload)}
     measured = not _MEASURES.isdisjoint(names)
-    shows_races = bool(checked_flows) or not names.isdisjoint(_OF_DATA | ERROR_MEASURES)
+    shows_races = bool(checked_flows) or not names.isdisjoint(_OF_DATA | _ERROR_MEASURES)
     if spec.clients < 2 or not seeks_conditions(config) or (measured and not shows_races):
         return None
-    is_current = _is_at_least(MEETS_FAULTS, config)
+    is_current = is_at_least(MEETS_FAULTS, config)
     # Reads of fresh data would distort the other measures.
-    reads_back = is_current and _MEASURES.intersection(names) <= _RECOVERY | ERROR_MEASURES
+    reads_back = is_current and _MEASURES.intersection(names) <= _RECOVERY | _ERROR_MEASURES
     shape = partial(BurstShape, measured=measured, chooses_kinds=is_current, reads_back=reads_back)
     if reads_first(config) and not measured:
         expected = strings_in(config.declaration.body)
@@ -98,7 +88,7 @@ def burst_shape(
         shape = partial(shape, keeps_sessions=keeps_sessions, favours_client=checks_order)
     if any(_reads_own_value(spec, name) for name in checked_flows):
         return shape(min(_SIZE, spec.clients, spec.keys.count), same_key=False)
-    same_key = not _PROPERTIES.isdisjoint(names) or _repeats_keys(spec, seconds)
+    same_key = not _PROPERTIES.isdisjoint(names) or repeats_keys(spec, seconds)
     is_ordered = same_key and orders_races(config)
     is_ordered &= spec.keys.distribution not in IN_TURN
     return shape(min(_SIZE, spec.clients), same_key=same_key, orders_races=is_ordered)
@@ -108,12 +98,3 @@ def _reads_own_value(spec: LoadSpec, flow: str) -> bool:
     """Return whether a flow may expect that its key still holds the value that it wrote."""
     roles = spec.operations[flow].meaning.roles
     return "key" in roles and not UNIQUE_ROLES.isdisjoint(roles)
-
-
-def _repeats_keys(spec: LoadSpec, seconds: float | None) -> bool:
-    """Return whether a load uses some key twice by itself. If not, a plan may rely on that."""
-    if spec.rate is not None and seconds is not None:
-        operations = min(spec.most, spec.rate.due(seconds))
-    else:
-        operations = min(spec.most, _CLOSED_LOOP_OPERATIONS)
-    return spec.keys.distribution not in IN_TURN and operations**2 >= 10 * spec.keys.count

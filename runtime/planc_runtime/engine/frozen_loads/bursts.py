@@ -10,16 +10,15 @@ from __future__ import annotations
 
 import itertools
 from collections import defaultdict, deque
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from statistics import median
 
+from planc_runtime.engine.frozen_loads.burst_styles import SPREAD, styles_for
+from planc_runtime.engine.frozen_loads.generator import BurstGenerator
+from planc_runtime.engine.frozen_loads.steering import BurstShape
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.workloads.burst_styles import SPREAD, styles_for
-from planc_runtime.workloads.operation_generator import OperationGenerator
+from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_rules import GeneratedOperation, key_of, with_key
-from planc_runtime.workloads.spec import BurstShape
 from planc_vocabulary.operation_verbs import READING_VERBS
 
 _SPARSE = 8
@@ -28,10 +27,6 @@ _MAX_ADVANCE = 0.15
 """Seconds by which an operation may be early in a frequent burst. A short fault must meet load."""
 _OVERWRITES = frozenset({"write", "delete"})
 """One of these can hide the loss of a simultaneous one, so half of them are sent alone."""
-_REFUSALS = frozenset(
-    {ReplyClass.REJECTED, ReplyClass.ABORTED, ReplyClass.SHED, ReplyClass.DENIED, ReplyClass.ERROR}
-)
-_BUSY = frozenset({429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE"})
 _PATIENCE = 16
 """The most operations that go alone before an overtaker. A lopsided mix needs its other bursts."""
 _TIMED = 5
@@ -40,40 +35,25 @@ _TIMED = 5
 
 @dataclass(slots=True)
 class Member:
-    """An operation of a burst. Its process and its time identify it in a merged history."""
+    """An operation of a burst."""
 
-    process: int
     invoked: float
     in_flight: bool = True
     seconds: float = 0.0
     """The time until it succeeded."""
-    refused: bool = False
-    """True if the service turned it away, as it may do with a simultaneous request."""
 
     def ended(self, reply: Reply, now: float) -> None:
         self.in_flight = False
         self.seconds = now - self.invoked if reply.succeeded else 0.0
-        is_definite = reply.outcome is Outcome.FAIL or reply.fields.get("status") in _BUSY
-        self.refused = is_definite and reply.reply_class in _REFUSALS
-
-
-@dataclass(slots=True)
-class BurstLog:
-    """What the bursts of a load did."""
-
-    contends: bool = False
-    """True if the load was meant to send conflicting operations on one key together."""
-    pairs: list[tuple[Member, Member]] = field(default_factory=list)
-    """The bursts of a load that is measured."""
 
 
 class Bursts:
     """Chooses the operations of one workload run, and says when the next one should be early."""
 
-    def __init__(self, shape: BurstShape, generator: OperationGenerator, log: BurstLog) -> None:
+    def __init__(self, shape: BurstShape, generator: BurstGenerator, log: LoadStats) -> None:
         self._shape, self._generator, self._log = shape, generator, log
         self._open: list[GeneratedOperation] = []
-        self._leader = Member(0, 0.0, in_flight=False)
+        self._leader = Member(0.0, in_flight=False)
         self._size = self._wait = self._followers = self._owed_alone = self._prepared = 0
         self._styles = itertools.cycle(styles_for(shape, generator))
         self._invalidation: tuple[GeneratedOperation, Member] | None = None
@@ -127,7 +107,7 @@ class Bursts:
         if self.owed_to_volley:
             return self._generator.for_volley(process, ahead=self.owed_to_volley.popleft()), None
         if self.may_chase:
-            twin, self._chased = self._chasers.popleft() == "twin", Member(process, now)
+            twin, self._chased = self._chasers.popleft() == "twin", Member(now)
             op = self._generator.rival(self._open[0], process, twin=twin, opposite=not twin)
             return op, self._chased
         if self.wants_more:
@@ -138,7 +118,7 @@ class Bursts:
         op, is_free = self._generator.draw(process)
         if self._next_style.followers == "overtaker" and self._is_patient():
             is_usable = is_free and key_of(op) is not None
-            return self._towards_overtaking(op, Member(process, now)) if is_usable else (op, None)
+            return self._towards_overtaking(op, Member(now)) if is_usable else (op, None)
         reads = op[0].meaning.verb in READING_VERBS
         is_alone = self._owed_alone > 0 and op[0].meaning.verb in _OVERWRITES
         if not is_free or (reads and not self._next_style.reads_lead) or self._wait > 0 or is_alone:
@@ -146,7 +126,7 @@ class Bursts:
             self._owed_alone -= is_alone
             return op, None
         size = min(self._shape.size, 2) if self._shape.measured else self._shape.size
-        self._begin(op, Member(process, now), 1 if self._next_style.is_session else size)
+        self._begin(op, Member(now), 1 if self._next_style.is_session else size)
         self._log.contends |= self._shares_key and not reads
         return op, self._leader
 
@@ -228,8 +208,6 @@ class Bursts:
             twin = self._style.followers == "twins"
             op = self._generator.neighbour(self._open, process, twin=twin)
         self._open.append(op)
-        member = Member(process, now)
+        member = Member(now)
         self._chase(op, member)
-        if self._shape.measured:
-            self._log.pairs.append((self._leader, member))
         return op, member

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
+from planc_runtime.engine.frozen_loads.steering import BurstShape
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.operation_rules import (
@@ -32,11 +33,11 @@ class VisibleDeletes(Rule):
         self._unread: Hashable = None
 
     @staticmethod
-    def applies_to(spec: LoadSpec) -> bool:
+    def applies_to(spec: LoadSpec, bursts: BurstShape) -> bool:
         """Return whether a load has deletes whose keys no plan can rely on."""
         meanings = [spec.operations[name].meaning for name in spec.mix if spec.mix[name]]
         verbs = {each.verb for each in meanings if each.key is not None}
-        may_move = spec.bursts is not None and spec.bursts.orders_races and spec.bursts.reads_back
+        may_move = bursts.orders_races and bursts.reads_back
         return may_move and spec.limit is None and {"read", "write", "delete"} <= verbs
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:

@@ -1,0 +1,64 @@
+"""The order of the kinds of a load's operations, whose numbers are as the `mix` declares."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from collections.abc import Sequence
+from random import Random
+
+from planc_runtime.workloads.operation_rules import OperationKind
+
+_BATCH, _SHORT_BATCH = 100, 20
+"""The operations that are shuffled together, in a load of a known and of an unknown length."""
+_KEPT, _KEPT_IF_URGENT = 0.7, 0.35
+"""The part of a kind's coming operations that exchanges leave, so that no period lacks the kind."""
+
+
+class Mix:
+    """Shuffles batches that have the declared shares. Kinds can change places, and no more."""
+
+    def __init__(
+        self, kinds: Sequence[OperationKind], shares: Sequence[float], rng: Random, total: float
+    ) -> None:
+        whole = sum(shares)
+        pairs = zip(kinds, shares, strict=True)
+        self._shares = {kind: share / whole for kind, share in pairs if share} or {kinds[-1]: 1.0}
+        self._rng, self._left = rng, total
+        self._batch = _BATCH if math.isfinite(total) else _SHORT_BATCH
+        self._owed = dict.fromkeys(self._shares, 0.0)
+        """What rounding has withheld from each kind."""
+        self._coming: deque[OperationKind] = deque()
+
+    def next(self) -> OperationKind:
+        if not self._coming:
+            self._extend()
+        return self._coming.popleft()
+
+    def exchange(self, kind: OperationKind, wanted: OperationKind, *, urgent: bool = False) -> bool:
+        """Put back a kind from `next` in the place of a coming one. Return whether that worked."""
+        if kind is wanted:
+            return True
+        if len(self._coming) < self._batch and self._left > 0:
+            self._extend()
+        usual = self._shares[wanted] * len(self._coming)
+        if self._coming.count(wanted) <= usual * (_KEPT_IF_URGENT if urgent else _KEPT):
+            return False
+        places = [place for place, each in enumerate(self._coming) if each is wanted]
+        self._coming[self._rng.choice(places)] = kind
+        return True
+
+    def _extend(self) -> None:
+        size = int(max(1, min(self._batch, self._left)))
+        self._left -= size
+        batch: list[OperationKind] = []
+        for kind, share in self._shares.items():
+            self._owed[kind] += share * size
+            count = min(int(self._owed[kind]), size - len(batch))
+            self._owed[kind] -= count
+            batch += [kind] * count
+        while len(batch) < size:
+            batch.append(max(self._owed, key=self._owed.__getitem__))
+            self._owed[batch[-1]] -= 1
+        self._rng.shuffle(batch)
+        self._coming += batch

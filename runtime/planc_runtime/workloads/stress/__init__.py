@@ -1,0 +1,1 @@
+"""The load of a stress run: the declared requests, at other times and on other keys."""

@@ -1,0 +1,139 @@
+"""Gatherer that holds back the due operations of a load until they form a clump.
+
+Operations are only ever delayed, so the load never gets ahead of its declaration.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections import deque
+from collections.abc import Callable
+from itertools import pairwise
+from random import Random
+
+from planc_runtime.workloads.fault_state import FaultReader
+from planc_runtime.workloads.spec import LoadSpec
+from planc_runtime.workloads.stress.clumps import (
+    LONGEST_LEAD,
+    Clump,
+    Slot,
+    draw_clump,
+    draw_fault_clump,
+)
+from planc_runtime.workloads.stress.dispatcher import Dispatcher, Turn
+from planc_runtime.workloads.stress.generator import ClumpGenerator
+
+_LONGEST_HOLD = 0.25
+"""Seconds for which a clump gathers, unless a load is so slow that a pair needs longer."""
+_LONGEST_HOLD_ALONE = 0.05
+"""The same for a single client, which races with no other and may be keeping a lease alive."""
+_LONGEST_SAVING = 3.0
+"""Seconds before a fault from which every second operation may be saved for its clump."""
+_CALM = 0.05
+"""The last part of a load has no clumps, so that later steps find no backlog of planc's making."""
+_BEAT = 0.29
+"""Seconds between the clumps that several loads or processes send together."""
+
+BeatRandom = Callable[[int], Random]
+"""Returns the random stream of a beat, which is the same in every load and process."""
+
+
+class Gatherer:
+    def __init__(
+        self,
+        spec: LoadSpec,
+        dispatcher: Dispatcher,
+        generator: ClumpGenerator,
+        faults: FaultReader,
+        rng: Random,
+        beats: BeatRandom | None,
+    ) -> None:
+        self._spec, self._dispatcher, self._generator = spec, dispatcher, generator
+        self._faults, self._rng, self._beats = faults, rng, beats
+        self._clients = len(range(spec.part, spec.clients, spec.parts))
+        self._end = self._calm_from = math.inf
+        self._slots: deque[Slot] = deque()
+        self._held: list[Turn] = []
+        self._timer: asyncio.TimerHandle | None = None
+        self._before_faults: dict[float, deque[Slot]] = {}
+        self._has_saved = False
+        self._fault_edges = self._beat = 0
+
+    def begin(self, now: float, end: float) -> None:
+        self._end, self._calm_from = end, end - min(1.0, _CALM * (end - now))
+
+    def offer(self, due: float, now: float, interval: float) -> None:
+        """Take a due operation. `interval` is the usual number of seconds until the next one."""
+        state = self._faults()
+        # A short fault must meet load, and so must the moment after it.
+        is_at_edge = state.begun + state.ended > self._fault_edges
+        self._fault_edges = state.begun + state.ended
+        hold = self._longest_hold(interval)
+        at = next((each for each in state.upcoming if now < each < self._end), math.inf)
+        self._has_saved = not is_at_edge and self._save_for_fault(due, now, at, interval)
+        if self._has_saved:
+            return
+        is_urgent = is_at_edge or self._dispatcher.is_behind or now + interval >= self._calm_from
+        if not is_urgent and self._save_for_beat(due, now, min(interval, _LONGEST_HOLD)):
+            return
+        if not self._slots:
+            self._slots.extend(draw_clump(self._rng, self._largest_clump(hold, interval)))
+        self._held.append(Turn(due, self._slots.popleft()))
+        if is_urgent or not self._slots:
+            self.flush()
+        elif self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(hold, self.flush)
+
+    def flush(self) -> None:
+        """Release the clump that is being gathered."""
+        if self._timer is not None:
+            self._timer.cancel()
+        held, self._held, self._timer = self._held, [], None
+        self._slots.clear()
+        for turn, successor in pairwise(held):
+            turn.successor = successor
+        if held:
+            self._dispatcher.release(held[0])
+
+    def _longest_hold(self, interval: float) -> float:
+        if self._spec.rate is None:
+            return interval * self._clients
+        return _LONGEST_HOLD_ALONE if self._clients == 1 else max(_LONGEST_HOLD, 1.5 * interval)
+
+    def _largest_clump(self, hold: float, interval: float) -> int:
+        if self._spec.rate is not None:
+            return 1 + int(hold / interval)
+        # Clients without pauses overlap anyway, and each clump lowers their throughput.
+        return self._clients if self._spec.think or self._rng.random() < 0.2 else 1
+
+    def _save_for_fault(self, due: float, now: float, at: float, interval: float) -> bool:
+        if at - now > _LONGEST_SAVING:
+            return False
+        if at not in self._before_faults:
+            self._before_faults = {at: deque(draw_fault_clump(self._rng, self._clients))}
+        slots = self._before_faults[at]
+        duration = self._dispatcher.usual_duration(self._generator.interruptible) if slots else 0
+        if not duration:
+            return False
+        left = at - now - LONGEST_LEAD * duration
+        if self._spec.rate is None:
+            is_needed = left <= self._spec.think
+        elif left <= min(_LONGEST_HOLD, len(slots) * interval):
+            is_needed = True
+        else:
+            is_needed = not self._has_saved and left <= (2 * len(slots) - 1) * interval
+        if is_needed:
+            slot = slots.popleft()
+            self._dispatcher.release(Turn(due, slot), at - now - slot.offset * duration)
+        return is_needed
+
+    def _save_for_beat(self, due: float, now: float, longest: float) -> bool:
+        beat = math.ceil(now / _BEAT)
+        if self._beats is None or beat == self._beat or beat * _BEAT - now > longest:
+            return False
+        self._beat, shared = beat, self._beats(beat)
+        clump = Clump(key_point=shared.random())
+        offset = shared.choice((0, 1)) * self._rng.random() * self._dispatcher.usual_duration()
+        self._dispatcher.release(Turn(due, Slot(clump)), beat * _BEAT - now - offset)
+        return True
