@@ -1,52 +1,36 @@
-"""Entry point of the engine, which runs one scenario on a backend and writes its summary."""
+"""Entry point of the engine, which gives a scenario its runs and writes their one summary."""
 
 from __future__ import annotations
 
-import os
-import time
 from collections.abc import Mapping
-from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.nodes import certificates
+from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     alias_of,
-    copy_plan,
-    exposing_files_folder,
-    remove_data,
+    bring_forward,
     reset_folder,
     scenario_folder,
+    set_aside,
     writing,
 )
-from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
-from planc_runtime.engine.wiring import assemble
-from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.faults.capability_checks import fault_kinds_in
-from planc_runtime.interfaces.backend import (
-    Settings,
-    World,
-)
-from planc_runtime.plan.entities import uses_compose
-from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.engine.verdicts.joint_verdict import FinishedRun, join
+from planc_runtime.errors import NotSupported
+from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.results.failure_points import Exploration
-from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_vocabulary import run_budget
-from planc_vocabulary.io_steps import AT_STEP
-from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.simulator_versions import CURRENT
-from planc_vocabulary.system_calls.resources import allow_many_descriptors
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_runs import Run, runs_for
+from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 
 def run_scenario(
@@ -56,118 +40,74 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    summary = scenario_verdict.initial_summary(declaration, parameters, options, test)
-    folder = scenario_folder(declaration.plan.key, test, options)
-    alias = alias_of(folder, options)
+    new_summary = partial(scenario_verdict.initial_summary, declaration, parameters, options, test)
+    summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
+    config = ScenarioConfig(declaration, options, summary.seed, folder)
+    may_stress = declaration.stress is not False and is_at_least(STRESS_RUNS, config)
+    runs = runs_for(declaration.facts, stress=may_stress)
     reset_folder(folder)
+    # A control tests each check on the history of one run, which must therefore judge them all.
+    has_controls = options.survey or options.control is not None
+    first = run_once(
+        replace(config, run=runs[-1] if has_controls else runs[0]), parameters, summary
+    )
+    if first.summary.run is not Run.STRESS or has_controls or options.points is not None:
+        return first.summary, folder
+    if _may_be_overloaded(first):
+        reset_folder(folder)
+        first = _repeat_with_pairs(first, config, parameters, new_summary())
+    if not _needs_declared_run(first, runs, options):
+        return first.summary, folder
+    set_aside(folder, Run.STRESS, alias_of(folder, options))
+    summary = join(first, run_once(config, parameters, new_summary()))
+    if summary.run is Run.STRESS:
+        bring_forward(folder, Run.STRESS, Run.DECLARED)
     with writing(folder):
         summary.write(folder)
-        copy_plan(declaration.plan, folder)
-    redactor, coverage = Redactor(), _coverage_of(declaration, options, folder)
-    began = time.perf_counter()
-    try:
-        check_backend_allowed(declaration, options.backend)
-        backend = find_backend(options.backend)
-        allow_many_descriptors()
-        fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
-        simulator = summary.simulator or CURRENT
-        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
-        settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
-        settings = replace(settings, may_adopt=_may_adopt(declaration))
-        config = ScenarioConfig(declaration, options, summary.seed, folder)
-        if uses_compose(declaration.clusters):
-            # Imported late, because the YAML library would slow down every other scenario.
-            from planc_runtime.engine.startup.compose_stacks import with_stacks
-
-            config, redactor = with_stacks(config, summary)
-        config = _with_redacted_progress(config, redactor)
-        measured = coverage and coverage.running(summary)
-        with measured or nullcontext(), exposing_files_folder(folder):
-            backend.execute(settings, partial(_run_in_world, config, parameters, summary))
-    except BaseException as error:
-        scenario_verdict.record_error(summary, error, declaration)
-        if not scenario_verdict.is_scenario_error(error):
-            raise
-    finally:
-        summary.wall = time.perf_counter() - began
-        with writing(folder):
-            summary.write(folder)
-        certificates.remove_keys(folder)
-        if summary.verdict is ScenarioVerdict.PASSED:
-            remove_data(folder, alias)
-        redactor.add(secret_values())
-        redactor.folder(folder)
-        if coverage is not None:
-            # The record has no secrets, and a redacted path would no longer name its file.
-            with writing(folder):
-                coverage.store()
-    return (ScenarioSummary.read(folder) if redactor else summary), folder
+    return summary, folder
 
 
-def _kinds_at_points(options: Options) -> set[str]:
-    """Return what the nodes must be instrumented for, although the plan does not mention it."""
-    if options.points is None:
-        return set()
-    return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
+def _may_be_overloaded(stress: FinishedRun) -> bool:
+    """Return whether the result of a stress run may rest on requests that were turned away."""
+    differs = stress.binding_result(overloaded=True) is not stress.binding_result(overloaded=False)
+    return stress.has_verdict and stress.notes.turned_away > 0 and differs
 
 
-def _with_redacted_progress(config: ScenarioConfig, redactor: Redactor) -> ScenarioConfig:
-    if (listener := config.options.progress) is None:
-        return config
-
-    def report(event: Any) -> None:
-        # The body of a scenario may name further variables while it runs.
-        redactor.add(secret_values())
-        listener(redactor.data(event) if redactor else event)
-
-    return replace(config, options=replace(config.options, progress=report))
-
-
-def _coverage_of(
-    declaration: ScenarioDeclaration, options: Options, folder: Path
-) -> CoverageMeasurement | None:
-    if not options.coverage:
-        return None
-    # Imported late, because coverage.py would slow down every other scenario.
-    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
-
-    return CoverageMeasurement(declaration, folder)
+def _repeat_with_pairs(
+    first: FinishedRun,
+    config: ScenarioConfig,
+    parameters: Mapping[str, Any],
+    summary: ScenarioSummary,
+) -> FinishedRun:
+    """Provoke races with clumps that a limiter or a pool is more likely to accept."""
+    second = run_once(replace(config, run=Run.STRESS, pairs_only=True), parameters, summary)
+    because = first.summary.because.partition("\n")[0]
+    remark = (
+        f"the stress run was repeated with pairs, because the service turned away "
+        f"{first.notes.turned_away:,} requests of larger clumps, and that run ended with: {because}"
+    )
+    second.summary.wall += first.summary.wall
+    second.summary.remarks.insert(0, remark)
+    second.notes.remarks.insert(0, remark)
+    second.notes.is_partial = True
+    return second
 
 
-def _budget() -> run_budget.RunBudget:
-    text = os.environ.get(run_budget.VARIABLE, "")
-    try:
-        return run_budget.RunBudget.decode(text)
-    except ValueError:
-        raise CannotRun(
-            f"{run_budget.VARIABLE} has the invalid value {text!r}",
-            help="write positive numbers or `off`: events=5000000,cpu-seconds=off,memory-mib=4096",
-        ) from None
-
-
-def _may_adopt(declaration: ScenarioDeclaration) -> bool:
-    """The clusters that the body declares are not known yet, so any of them may."""
-    adopts = any(each.pods is not None and each.release is None for each in declaration.clusters)
-    return adopts or Feature.OWN_CLUSTER in declaration.facts.features
-
-
-async def _run_in_world(
-    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary, world: World
-) -> None:
-    await assemble(config, summary, world).run(parameters)
-
-
-def check_backend_allowed(declaration: ScenarioDeclaration, backend: str) -> None:
-    """Raise NotSupported for a backend that the plan excludes."""
-    if declaration.only_on and backend not in declaration.only_on:
-        raise scenario_verdict.Excluded(
-            f"the plan runs it only on {', '.join(declaration.only_on)}"
-        )
-    if backend in declaration.skip_on:
-        reason = declaration.skip_on[backend]
-        raise scenario_verdict.Excluded(
-            f"the plan skips it on {backend}" + (f": {reason}" if reason else "")
-        )
+def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Options) -> bool:
+    summary, notes = stress.summary, stress.notes
+    was_aborted = any(each.kind is ResultKind.ABORTED for each in summary.expectations)
+    if not stress.has_verdict or (was_aborted and notes.is_running_system):
+        return False
+    result = stress.binding_result(overloaded=notes.turned_away > 0)
+    # A hunt asks only whether its trial fails.
+    is_trial = options.verdict_only or options.stop_at is not None
+    if Run.DECLARED in runs or notes.is_partial:
+        return not (result is Result.FAILED and options.stop_at == ANY_CHECK)
+    if summary.verdict is ScenarioVerdict.FAILED:
+        return result is not Result.FAILED
+    return (
+        summary.verdict is ScenarioVerdict.INCONCLUSIVE and result is Result.PASSED and not is_trial
+    )
 
 
 def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:

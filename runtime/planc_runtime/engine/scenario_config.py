@@ -26,6 +26,8 @@ class ScenarioConfig:
     added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
     """The requests that planc has added in this run. Whatever sends one counts it here."""
     run: Run = Run.DECLARED
+    pairs_only: bool = False
+    """True if a stress run is repeated, because the service turned away its larger clumps."""
 
     @property
     def root(self) -> Path:

@@ -50,6 +50,29 @@ def reset_folder(folder: Path) -> None:
         (folder / "logs").mkdir(parents=True)
 
 
+def set_aside(folder: Path, name: str, alias: Path) -> None:
+    """Move the files of a run into a subfolder. Both runs use the same paths while they run."""
+    with writing(folder):
+        alias.unlink(missing_ok=True)
+        _move_files(folder, folder / name)
+        (folder / "logs").mkdir()
+
+
+def bring_forward(folder: Path, name: str, other: str) -> None:
+    """Exchange the files of the run in a subfolder with those of the other run."""
+    with writing(folder):
+        _move_files(folder, folder / other, keeping=name)
+        _move_files(folder / name, folder)
+        (folder / name).rmdir()
+
+
+def _move_files(source: Path, target: Path, keeping: str = "") -> None:
+    entries = [each for each in source.iterdir() if each.name != keeping]
+    target.mkdir(exist_ok=True)
+    for each in entries:
+        each.rename(target / each.name)
+
+
 @contextmanager
 def exposing_files_folder(folder: Path) -> Iterator[None]:
     """Create the folder in which user code can save files, and export its path."""

@@ -61,6 +61,7 @@ from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.operation_log import FIRST_ID, SHARED_VALUES, OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
@@ -103,11 +104,13 @@ from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 
-def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
+def assemble(
+    config: ScenarioConfig, summary: ScenarioSummary, world: World, notes: RunNotes | None = None
+) -> Lifecycle:
     # The state of the run.
     events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
-    recorder = Recorder(config, summary, events)
     summary.added = config.added
+    recorder = Recorder(config, summary, events, notes)
     topology = Topology(world)
     faults = ActiveFaults(topology, config.line, recorder.emit)
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
@@ -410,7 +413,14 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         aborts,
         missed_deadlines,
         recovery,
-        Reach(config, summary, overlap_check, restarted_nodes, Meetings(oplog, phases, faults)),
+        Reach(
+            config,
+            summary,
+            recorder.notes,
+            overlap_check,
+            restarted_nodes,
+            Meetings(oplog, phases, faults),
+        ),
     )
 
 

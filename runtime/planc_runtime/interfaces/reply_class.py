@@ -83,9 +83,8 @@ UNANSWERED = OUT_OF_TIME | {
     ReplyClass.NOT_SENT,
 }
 """The replies that do not show that the system was reached."""
-BUSY = frozenset({ReplyClass.SHED, ReplyClass.TIMEOUT, ReplyClass.ABORTED})
-THROTTLED_STATUSES = (429, "RESOURCE_EXHAUSTED")
-BUSY_STATUSES = (*THROTTLED_STATUSES, 503, "UNAVAILABLE")
+BUSY = frozenset({ReplyClass.SHED, ReplyClass.TIMEOUT})
+BUSY_STATUSES = (429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE")
 """The statuses of HTTP and gRPC by which a limiter or a full pool turns a request away."""
 
 _WORDS = {

@@ -21,6 +21,7 @@ from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.result_kinds import LATE, ResultKind
 from planc_vocabulary.rolled_back import RolledBack, describe_changes
+from planc_vocabulary.scenario_runs import Run
 
 FILE_NAME = "summary.json"
 WITHIN_BUDGET = "the run stays within its budget"
@@ -59,6 +60,8 @@ class ExpectationSummary(Record):
     data: dict[str, Any] = Field(default_factory=dict)
     log_lines: list[str] = Field(default_factory=list)
     """A heading and the nodes' log lines that are nearest to the violation and mention it."""
+    run: Run | None = None
+    """The run that gave this result, if it is not that of the summary."""
 
 
 class Reason(Record):
@@ -165,6 +168,13 @@ class OmissionSummary(StatementSummary):
     """The reason why the statement was not executed completely, and the fix."""
 
 
+class OtherRun(Record):
+    """The second run of a scenario. Its files are in the subfolder that has its name."""
+
+    run: Run
+    workloads: list[WorkloadSummary] = Field(default_factory=list)
+
+
 class ScenarioSummary(Record):
     version: int = 1
     """The format version. Files of the first release have none."""
@@ -193,6 +203,9 @@ class ScenarioSummary(Record):
     """The control that was applied, with its settings."""
     repeat: int = 0
     """The number of this repetition, from 0."""
+    run: Run | None = None
+    """The run whose files are in this folder. It is None without a load, and before simulator 8."""
+    other_run: OtherRun | None = None
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
     """The reason for the verdict. It is empty if the scenario passed."""
@@ -235,6 +248,15 @@ class ScenarioSummary(Record):
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
         return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+
+    @property
+    def runs_line(self) -> str:
+        """The runs and the number of operations that the loads of each have sent."""
+        return "; ".join(
+            f"{each.run} run: {sum(load.operations for load in each.workloads):,} operations"
+            for each in (self, self.other_run)
+            if each is not None and each.run is not None
+        )
 
     @property
     def logs(self) -> list[NodeSummary]:

@@ -159,6 +159,8 @@ class LoadSpec:
     subscribed: bool = False
     """True if the workload has subscribers, whose checkers need the role of every argument."""
     rules: frozenset[LoadRule] = frozenset()
+    pairs_only: bool = False
+    """True if a clump has at most two operations."""
     shares_keys: bool = False
     """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
 

@@ -114,7 +114,7 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
         summary = ScenarioSummary.find(reports / outcome.folder)
         failures = _failures(summary)
         console.print()
-        _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
+        _print(console, f"{outcome.line}  {outcome.title}{_run_of(summary)}", 2, "bold")
         reason = _without_repeated_failure(outcome.because, failures)
         # An exit that the plan allows is only context, so it follows the failures.
         exits = summary.exits if summary else ()
@@ -132,6 +132,10 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
             _print(console, f"  note: {line}", 4)
         if outcome.replay:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
+
+
+def _run_of(result: ScenarioSummary | ExpectationSummary | None) -> str:
+    return f"  (in the {result.run} run)" if result and result.run else ""
 
 
 def _failures(summary: ScenarioSummary | None) -> list[Failure]:
@@ -157,7 +161,7 @@ def _lines(failure: Failure) -> Iterator[tuple[str, int]]:
     if not isinstance(failure, ExpectationSummary):
         yield f"{head}  (not reached)", 6
         return
-    yield head, 6
+    yield head + _run_of(failure), 6
     yield f"      measured: {failure.measured}", 16
     if failure.wanted:
         yield f"      wanted:   {failure.wanted}", 16

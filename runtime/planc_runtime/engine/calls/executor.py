@@ -45,7 +45,7 @@ from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.flows import Flow
@@ -209,6 +209,8 @@ class CallExecutor:
             reply = await record_call(
                 self._config, self._topology.world, self._oplog, client, operation, values, called
             )
+        if reply.is_turned_away:
+            self._oplog.turned_away.append(self.now())
         self._absent_keys.record(client, operation, reply)
         return _unless_violated(reply)
 
@@ -283,10 +285,13 @@ class CallExecutor:
                 lambda: self.as_tester(send(request, seconds, tls), host),
             )
         except TimeoutError:
+            self._oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
             raise NoResponse(request_line, message, ReplyClass.TIMEOUT) from None
         except (NotSent, NoAnswer) as error:
             raise NoResponse(request_line, failure_text(error, tls), _ending(error)) from None
+        if fields["status"] in BUSY_STATUSES:
+            self._oplog.turned_away.append(self.now())
         if must and fields["status"] >= 400:
             raise StepFailed(f"{request_line} answered {fields['status']}")
         return {**fields, "latency": self._context.now() - began}

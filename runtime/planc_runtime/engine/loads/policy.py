@@ -56,6 +56,7 @@ class LoadPolicy:
         facts, rng = self._config.declaration.facts, self._config.rng
         has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
         spec = replace(spec, shares_keys=has_property or repeats_keys(spec, seconds))
+        spec = replace(spec, pairs_only=self._config.pairs_only)
         own = partial(rng, "clumps", self.stream_of(workload), len(self._phases.blocks))
         return spec, ClumpSender(own, partial(rng, "beat"), is_alone=is_alone)
 

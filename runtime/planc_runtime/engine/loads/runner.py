@@ -19,6 +19,7 @@ from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
+from planc_runtime.engine.loads.rival_flows import disturbed_flows
 from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
@@ -29,11 +30,13 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.fault_periods import fault_periods
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.operation_kinds import count_requests
+from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.bytecode_facts import names_in
@@ -46,6 +49,7 @@ from planc_vocabulary import limits
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_runs import Run
 from planc_vocabulary.system_calls.processes import FORKS_ANY_WORK
 
 _ASKED = 3
@@ -93,6 +97,9 @@ class LoadRunner:
         for workload in workloads:
             for name, check in flow_checks(workload):
                 operations = [o for o in self.oplog.history if o.invoked >= since]
+                if self.config.run is Run.STRESS:
+                    operations = self._without_disturbed(workload, name, workloads, operations)
+                self.recorder.record_claim(check.location, Claim.INVARIANT)
                 limited = not ERROR_MEASURES.isdisjoint(names_in(self.config.declaration.body))
                 periods = fault_periods(self.faults)
                 verdict = flow_verdict(
@@ -105,6 +112,29 @@ class LoadRunner:
                     verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
                 with self.controls.check(check.location, FlowCheck(workload, name, check)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)
+
+    def _without_disturbed(
+        self,
+        workload: Workload,
+        name: str,
+        workloads: Sequence[Workload],
+        operations: list[Operation],
+    ) -> list[Operation]:
+        disturbed, notes = (
+            disturbed_flows(workload, name, workloads, operations),
+            self.recorder.notes,
+        )
+        notes.is_partial |= bool(disturbed)
+        wrong = sum(
+            o.reply_class is ReplyClass.VIOLATED for o in operations if o.index in disturbed
+        )
+        remark = (
+            f"no race on one key is judged by an `expect` of `{name}`, which may read back its own "
+            f"value; one was false in {wrong:,} flows that the stress run made overlap on a key"
+        )
+        if wrong and remark not in notes.remarks:
+            notes.remarks.append(remark)
+        return [o for o in operations if o.index not in disturbed]
 
     async def drive_workload(
         self,

@@ -43,6 +43,8 @@ class OperationLog:
     """The calls of steps, by cluster."""
     calls: dict[tuple[Client, str], list[Operation]] = field(default_factory=dict)
     """Every call of a step, by client and operation, for the invariants across services."""
+    turned_away: list[float] = field(default_factory=list)
+    """The times at which the requests of steps ended as they do if the service is busy."""
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
     is_watched: bool = False

@@ -13,6 +13,7 @@ from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
+from planc_runtime.engine.state.run_notes import Claim, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
@@ -21,10 +22,17 @@ from planc_runtime.session_request import ANY_CHECK
 
 
 class Recorder:
-    def __init__(self, config: ScenarioConfig, summary: ScenarioSummary, events: EventLog) -> None:
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        summary: ScenarioSummary,
+        events: EventLog,
+        notes: RunNotes | None = None,
+    ) -> None:
         self._config = config
         self._events = events
         self.summary = summary
+        self.notes = notes or RunNotes()
         self.pending = PendingStatements()
         self.window_boundary = Notifier()
         """Notifies at each fault and mark, where a window of the run begins or ends."""
@@ -49,6 +57,14 @@ class Recorder:
 
     def close(self) -> None:
         self._events.close()
+
+    def record_claim(
+        self, location: SourceLocation | None, claim: Claim, *, is_measured: bool = False
+    ) -> None:
+        line = str(self._config.line(location))
+        self.notes.claims[line] = claim
+        if is_measured:
+            self.notes.measured.add(line)
 
     def check_failed(self, location: SourceLocation | None) -> None:
         """End the scenario if the caller only asked whether this check fails."""

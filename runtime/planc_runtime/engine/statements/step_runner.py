@@ -20,7 +20,13 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
-from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
+from planc_runtime.engine.verdicts.expectation_kinds import (
+    claim_of,
+    compares_data,
+    concern_of,
+    is_invariant,
+    without_measures,
+)
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.windows import Window
@@ -33,6 +39,7 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
+from planc_vocabulary.scenario_runs import Run
 
 
 class StepRunner:
@@ -160,6 +167,12 @@ class StepRunner:
     async def expect(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
     ) -> None:
+        rest = without_measures(expectation)
+        self._recorder.record_claim(location, claim_of(rest), is_measured=rest is not expectation)
+        if rest is not expectation and self._recorder.summary.run is Run.STRESS:
+            self._recorder.notes.is_partial = True
+            if (expectation := rest) is None:
+                return
         if self._controls.can_skip(expectation):
             return
         await self._evaluator.log_checks.wait_for_output(expectation)

@@ -10,11 +10,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.call_results import DataResult, MultiNodeResult
+from planc_runtime.plan.compound_expr import Both, Negate
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
@@ -25,6 +27,7 @@ from planc_runtime.plan.expectations import (
     Near,
     NoLogLine,
     NotSlower,
+    Reached,
 )
 from planc_runtime.plan.expr import Binary, Expr, Var
 from planc_vocabulary.measures import MEASURES
@@ -67,6 +70,38 @@ def is_invariant(expectation: Any) -> bool:
         case Binary(symbol="==") if refuses_service(expectation):
             return True
     return isinstance(expectation, Expr) and any(map(is_invariant, expectation.parts()))
+
+
+def claim_of(expectation: Any) -> Claim:
+    match expectation:
+        case HistoryIs(holds=False) | AcknowledgedWrites(lost=True) | Reached():
+            return Claim.WITNESS
+        case HistoryIs() | AcknowledgedWrites() | IllegalRefused() | Appears() | Agrees():
+            return Claim.INVARIANT
+        case Negate(inner=inner) if claim_of(inner) is not Claim.CONDITION:
+            return Claim.WITNESS if claim_of(inner) is Claim.INVARIANT else Claim.INVARIANT
+        case Both(left=left, right=right):
+            claims = {claim_of(left), claim_of(right)}
+            return next(each for each in Claim if each in claims)
+    return Claim.CONDITION
+
+
+def without_measures(expectation: Any) -> Any:
+    """Return the part of an expectation that a stress run can judge, or None."""
+    if not _has_measure(expectation):
+        return expectation
+    if not isinstance(expectation, Both):
+        return None
+    left, right = without_measures(expectation.left), without_measures(expectation.right)
+    if left is None or right is None:
+        return right if left is None else left
+    return Both(left, right)
+
+
+def _has_measure(thing: Any) -> bool:
+    return isinstance(thing, Measure | Near | NotSlower) or (
+        isinstance(thing, Expr) and any(map(_has_measure, thing.parts()))
+    )
 
 
 def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:

@@ -57,7 +57,8 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     yield f"scenario: {summary.title} ({summary.line})"
     planted = f", with {summary.planted} planted" if summary.planted else ""
     control = f", under the control {summary.control}" if summary.control else ""
-    yield f"seed {summary.seed} on {summary.backend}{planted}{control}; replay with:"
+    run = f", in the {summary.run} run" if summary.run else ""
+    yield f"seed {summary.seed} on {summary.backend}{planted}{control}{run}; replay with:"
     yield f"    {summary.replay}"
 
 
@@ -76,7 +77,8 @@ def _not_passed(summary: ScenarioSummary) -> Iterator[ExpectationSummary]:
 
 def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
     result_suffix = "" if expectation.result is Result.FAILED else f" [{expectation.result.value}]"
-    yield f"{expectation.line}: {expectation.text}{result_suffix}"
+    run = f" (in the {expectation.run} run)" if expectation.run else ""
+    yield f"{expectation.line}: {expectation.text}{result_suffix}{run}"
     yield f"    measured: {expectation.measured}"
     if expectation.wanted:
         yield f"    wanted:   {expectation.wanted}"

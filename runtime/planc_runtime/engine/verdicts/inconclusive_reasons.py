@@ -59,7 +59,8 @@ class InconclusiveReasons:
     def reasons(self) -> Iterator[Reason]:
         """Yield each reason why a pass would not be trustworthy."""
         yield from self._omissions()
-        yield from self._nothing_evaluated()
+        if not self.recorder.notes.is_partial:
+            yield from self._nothing_evaluated()
         yield from self._missed_faults()
         if not self._allows_idle_faults():
             for record in self.ineffective_faults():

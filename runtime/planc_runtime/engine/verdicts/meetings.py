@@ -12,9 +12,12 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of
+from planc_runtime.history.operation_kinds import FLOW, REQUEST, is_stream_event, kind_of
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.results.summary import Reached
 from planc_vocabulary.faults import INTERRUPTING
+
+_UNSENT = frozenset({ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE, ReplyClass.NOT_SENT})
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,9 +37,9 @@ class Meetings:
         ]
         if starts:
             count = sum(
-                any(o.invoked <= start <= (o.completed or inf) for start in starts)
+                any(o.invoked < start < (o.completed or inf) for start in starts)
                 for o in self._of_loads()
-                if kind_of(o) != REQUEST
+                if kind_of(o) != REQUEST and not is_stream_event(o) and o.reply_class not in _UNSENT
             )
             text = f"{plural(count, 'operation')} in flight at a fault"
             yield Reached(condition="interrupted", count=count, text=text)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Sequence
+from typing import NamedTuple
 
 from planc_runtime.checkers.realtime_order import BEGINNING, Moment, invocation
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.operation_semantics import Meaning
@@ -18,32 +19,45 @@ _ANY, _ALL = object(), object()
 """Stand for an operation on some key, and for one without a key, which may touch all of them."""
 
 
-def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) -> int:
+class Overlaps(NamedTuple):
+    on_one_key: int
+    without_key: int
+    """One of the two operations had no key, so they may or may not have shared data."""
+
+
+def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) -> Overlaps:
     """Count the answered operations that began while a conflicting one was in flight."""
     loads = {each.name: each for each in workloads}
     used: dict[Hashable, Moment] = {}
     changed: dict[Hashable, Moment] = {}
-    count = 0
+    count = on_one_key = 0
     for o in history:
         load = loads.get(o.workload)
         if load is None or o.completed is None or o.reply_class in UNANSWERED:
             continue
-        if kind_of(o) == REQUEST or (declared := load.client.operations.get(o.f)) is None:
+        if (
+            kind_of(o) == REQUEST
+            or is_stream_event(o)
+            or (declared := load.client.operations.get(o.f)) is None
+        ):
             continue
         began, ended = invocation(o), (o.completed, o.ended)
         accesses = _accesses(o, declared.meaning)
-        count += any(
-            (used if writes else changed).get((load.key_name, other), BEGINNING) > began
+        met = {
+            other
             for key, writes in accesses
             for other in ((_ANY,) if key is _ALL else (key, _ALL))
-        )
+            if (used if writes else changed).get((load.key_name, other), BEGINNING) > began
+        }
+        count += bool(met)
+        on_one_key += not met <= {_ANY, _ALL}
         if count >= ENOUGH:
             break
         for key, writes in accesses:
             for latest in (used, changed) if writes else (used,):
                 for place in ((load.key_name, key), (load.key_name, _ANY)):
                     latest[place] = max(ended, latest.get(place, BEGINNING))
-    return count
+    return Overlaps(on_one_key, count - on_one_key)
 
 
 def _accesses(operation: Operation, meaning: Meaning) -> list[tuple[Hashable, bool]]:

@@ -10,6 +10,7 @@ from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
@@ -18,9 +19,12 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
 from planc_runtime.results.summary import Reached, Reason, ScenarioSummary
+from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.scenario_runs import Run, runs_for
 
 OVERLAPS = "overlaps"
 """The entry of a verdict's data with the number of conflicting operations that overlapped."""
+_OF_ERRORS = frozenset({"availability", "availability over time", "error rate"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +43,7 @@ class OverlapCheck:
         ]
         if verdict.result is not Result.PASSED or not workloads:
             return verdict
-        count = count_overlaps(self.oplog.history, workloads)
+        count = sum(count_overlaps(self.oplog.history, workloads))
         names = {each.name for each in workloads}
         loads = (load for block in self.phases.blocks for load in block.loads)
         contending = [load.name for load in loads if load.contends and load.name in names]
@@ -55,11 +59,16 @@ class OverlapCheck:
         return replace(verdict, measured=measured, data={**verdict.data, OVERLAPS: count})
 
     def counts(self, *, is_checked: bool) -> Iterator[Reached]:
-        """Yield the overlaps of the whole run if a property or the load's bursts concern them."""
+        """Yield the overlaps of the whole run if a check or the load's clumps concern them."""
         loads = (load for block in self.phases.blocks for load in block.loads)
         if is_checked or any(load.contends for load in loads):
-            count = count_overlaps(self.oplog.history, self.phases.workloads)
-            text = f"{'at least ' * (count >= ENOUGH)}{plural(count, 'overlap')} on one key"
+            found = count_overlaps(self.oplog.history, self.phases.workloads)
+            count = sum(found)
+            text = (
+                f"{'at least ' * (count >= ENOUGH)}{plural(found.on_one_key, 'overlap')} on one key"
+            )
+            if found.without_key:
+                text += f", {found.without_key:,} with an operation that has no key"
             yield Reached(condition="overlap", count=count, text=text)
 
 
@@ -69,6 +78,7 @@ class Reach:
 
     config: ScenarioConfig
     summary: ScenarioSummary
+    notes: RunNotes
     overlaps: OverlapCheck
     restarted_nodes: RestartedNodes
     meetings: Meetings
@@ -81,6 +91,10 @@ class Reach:
         has_failed = any(each.result is Result.FAILED for each in expectations)
         await self.restarted_nodes.examine(body_end, may_ask=is_required and not has_failed)
         is_checked = any(OVERLAPS in each.data for each in expectations)
+        facts = self.config.declaration.facts
+        # A race can also show as an error, which a scenario may check with a measure alone.
+        shows_races = Feature.CHECK in facts.features or not _OF_ERRORS.isdisjoint(facts.measures)
+        is_checked |= self.summary.run is not None and shows_races
         self.summary.reach = [
             *self.overlaps.counts(is_checked=is_checked),
             *(self.meetings.counts() if is_checked else ()),
@@ -88,5 +102,14 @@ class Reach:
         ]
         self.summary.remarks += self.restarted_nodes.remarks()
         if is_required and not has_failed:
-            self.summary.remarks += self.meetings.remarks()
+            self.notes.remarks += [*self._without_stress(), *self.meetings.remarks()]
         return list(self.restarted_nodes.reasons()) if is_required else []
+
+    def _without_stress(self) -> Iterator[str]:
+        declaration = self.config.declaration
+        if self.summary.run is None or Run.STRESS not in runs_for(declaration.facts, stress=True):
+            return
+        if declaration.stress is False:
+            yield "no race was provoked, because of `stress off`"
+        elif declaration.stress is None and self.notes.is_running_system:
+            yield "no race was provoked, because a running system needs `stress on` for that"

@@ -27,6 +27,7 @@ from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
+from planc_runtime.engine.verdicts.turned_away import count_turned_away
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
@@ -293,7 +294,6 @@ class ScenarioOutcome:
         step_failed = summary.verdict is ScenarioVerdict.FAILED
         self._fail_unexpected_exits()
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
-        unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
         cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
         found = (
             *self.inconclusive.reasons(),
@@ -303,16 +303,9 @@ class ScenarioOutcome:
         )
         reasons = list({(each.kind, str(each)): each for each in found}.values())
         summary.reasons += reasons
-        if failed and summary.verdict is not ScenarioVerdict.FAILED:
-            summary.verdict = ScenarioVerdict.FAILED
-            summary.because = _because(failed)
-        elif decided:
-            pass  # A step has ended the scenario and set the reason.
-        elif unknown or reasons:
-            summary.verdict = ScenarioVerdict.INCONCLUSIVE
-            summary.because = _inconclusive_because(unknown, reasons)
-        else:
-            summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
+        # Otherwise a step has ended the scenario and set the reason.
+        if not decided or (failed and not step_failed):
+            conclude_from_results(summary)
         self._mention_expected_exits()
         self._mention_faults(step_failed=step_failed)
         self._mention_rejected_load()
@@ -396,6 +389,8 @@ class ScenarioOutcome:
     def fill_in(self) -> None:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
         summary = self.recorder.summary
+        self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
+        summary.remarks += self.recorder.notes.remarks
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]
         summary.exits = [each.summary() for each in self.exits.all]
@@ -424,6 +419,19 @@ class ScenarioOutcome:
         if isinstance(world := self.topology.world, HasOtherLogs):
             logs = world.other_logs
             summary.other_logs = [NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs]
+
+
+def conclude_from_results(summary: ScenarioSummary) -> None:
+    """Set the verdict that the expectations and the reasons of a summary amount to."""
+    failed = [e for e in summary.expectations if e.result is Result.FAILED]
+    unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
+    if failed:
+        summary.verdict, summary.because = ScenarioVerdict.FAILED, _because(failed)
+    elif unknown or summary.reasons:
+        summary.verdict = ScenarioVerdict.INCONCLUSIVE
+        summary.because = _inconclusive_because(unknown, summary.reasons)
+    else:
+        summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
 
 
 def _refusal(error: NotSupported) -> str:

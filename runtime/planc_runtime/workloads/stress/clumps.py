@@ -1,8 +1,8 @@
-"""Clumps: groups of a load's operations that are sent close together, in shapes that the seed draws.
+"""Clumps: groups of operations that are sent close together, in shapes that the seed draws.
 
-Evenly spaced requests reach a fast service one at a time, random keys seldom meet, and a fault finds
-the service idle. Each clump draws its own probabilities, as in swarm testing (Groce et al., 2012),
-because one fixed probability would seldom produce the extremes that races need.
+Evenly spaced requests reach a fast service one at a time, random keys seldom meet, and a fault
+finds the service idle. Each clump draws its own probabilities, as in swarm testing, because one
+fixed probability would seldom produce the extremes that races need.
 """
 
 from __future__ import annotations

@@ -52,6 +52,7 @@ class Gatherer:
         self._spec, self._dispatcher, self._generator = spec, dispatcher, generator
         self._faults, self._rng, self._beats = faults, rng, beats
         self._clients = len(range(spec.part, spec.clients, spec.parts))
+        self._most = 2 if spec.pairs_only else None
         self._end = self._calm_from = math.inf
         self._slots: deque[Slot] = deque()
         self._held: list[Turn] = []
@@ -78,7 +79,9 @@ class Gatherer:
         if not is_urgent and self._save_for_beat(due, now, min(interval, _LONGEST_HOLD)):
             return
         if not self._slots:
-            self._slots.extend(draw_clump(self._rng, self._largest_clump(hold, interval)))
+            self._slots.extend(
+                draw_clump(self._rng, self._largest_clump(hold, interval))[: self._most]
+            )
         self._held.append(Turn(due, self._slots.popleft()))
         if is_urgent or not self._slots:
             self.flush()
@@ -111,7 +114,9 @@ class Gatherer:
         if at - now > _LONGEST_SAVING:
             return False
         if at not in self._before_faults:
-            self._before_faults = {at: deque(draw_fault_clump(self._rng, self._clients))}
+            self._before_faults = {
+                at: deque(draw_fault_clump(self._rng, self._clients)[: self._most])
+            }
         slots = self._before_faults[at]
         duration = self._dispatcher.usual_duration(self._generator.interruptible) if slots else 0
         if not duration:

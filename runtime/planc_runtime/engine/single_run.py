@@ -1,0 +1,181 @@
+"""One run of a scenario on a backend, from its empty folder to its written summary."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Mapping
+from contextlib import nullcontext
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.loads.version_switches import is_at_least
+from planc_runtime.engine.nodes import certificates
+from planc_runtime.engine.options import Options
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_folder import (
+    alias_of,
+    copy_plan,
+    exposing_files_folder,
+    remove_data,
+    writing,
+)
+from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.verdicts import scenario_verdict
+from planc_runtime.engine.verdicts.joint_verdict import FinishedRun
+from planc_runtime.engine.wiring import assemble
+from planc_runtime.errors import CannotRun
+from planc_runtime.faults.capability_checks import fault_kinds_in
+from planc_runtime.interfaces.backend import (
+    Settings,
+    World,
+)
+from planc_runtime.interfaces.targets import SharesData
+from planc_runtime.plan.entities import uses_compose
+from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.failure_points import Exploration
+from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary import run_budget
+from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.scenario_runs import Run
+from planc_vocabulary.simulator_versions import CURRENT, STRESS_RUNS
+from planc_vocabulary.system_calls.resources import allow_many_descriptors
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+
+
+def run_once(
+    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary
+) -> FinishedRun:
+    """Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc."""
+    declaration, options, folder, notes = (
+        config.declaration,
+        config.options,
+        config.folder,
+        RunNotes(),
+    )
+    alias = alias_of(folder, options)
+    with writing(folder):
+        summary.write(folder)
+        copy_plan(declaration.plan, folder)
+    redactor, coverage = Redactor(), _coverage_of(declaration, options, folder)
+    began = time.perf_counter()
+    try:
+        check_backend_allowed(declaration, options.backend)
+        backend = find_backend(options.backend)
+        allow_many_descriptors()
+        fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
+        simulator = summary.simulator or CURRENT
+        settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
+        settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
+        settings = replace(settings, may_adopt=_may_adopt(declaration))
+        if uses_compose(declaration.clusters):
+            # Imported late, because the YAML library would slow down every other scenario.
+            from planc_runtime.engine.startup.compose_stacks import with_stacks
+
+            config, redactor = with_stacks(config, summary)
+        config = _with_redacted_progress(config, redactor)
+        measured = coverage and coverage.running(summary)
+        with measured or nullcontext(), exposing_files_folder(folder):
+            backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
+    except BaseException as error:
+        scenario_verdict.record_error(summary, error, declaration)
+        if not scenario_verdict.is_scenario_error(error):
+            raise
+    finally:
+        summary.wall = time.perf_counter() - began
+        with writing(folder):
+            summary.write(folder)
+        certificates.remove_keys(folder)
+        if summary.verdict is ScenarioVerdict.PASSED:
+            remove_data(folder, alias)
+        redactor.add(secret_values())
+        redactor.folder(folder)
+        if coverage is not None:
+            # The record has no secrets, and a redacted path would no longer name its file.
+            with writing(folder):
+                coverage.store()
+    return FinishedRun(ScenarioSummary.read(folder) if redactor else summary, notes)
+
+
+def _kinds_at_points(options: Options) -> set[str]:
+    """Return what the nodes must be instrumented for, although the plan does not mention it."""
+    if options.points is None:
+        return set()
+    return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
+
+
+def _with_redacted_progress(config: ScenarioConfig, redactor: Redactor) -> ScenarioConfig:
+    if (listener := config.options.progress) is None:
+        return config
+
+    def report(event: Any) -> None:
+        # The body of a scenario may name further variables while it runs.
+        redactor.add(secret_values())
+        listener(redactor.data(event) if redactor else event)
+
+    return replace(config, options=replace(config.options, progress=report))
+
+
+def _coverage_of(
+    declaration: ScenarioDeclaration, options: Options, folder: Path
+) -> CoverageMeasurement | None:
+    if not options.coverage:
+        return None
+    # Imported late, because coverage.py would slow down every other scenario.
+    from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+
+    return CoverageMeasurement(declaration, folder)
+
+
+def _budget() -> run_budget.RunBudget:
+    text = os.environ.get(run_budget.VARIABLE, "")
+    try:
+        return run_budget.RunBudget.decode(text)
+    except ValueError:
+        raise CannotRun(
+            f"{run_budget.VARIABLE} has the invalid value {text!r}",
+            help="write positive numbers or `off`: events=5000000,cpu-seconds=off,memory-mib=4096",
+        ) from None
+
+
+def _may_adopt(declaration: ScenarioDeclaration) -> bool:
+    """The clusters that the body declares are not known yet, so any of them may."""
+    adopts = any(each.pods is not None and each.release is None for each in declaration.clusters)
+    return adopts or Feature.OWN_CLUSTER in declaration.facts.features
+
+
+async def _run_in_world(
+    config: ScenarioConfig,
+    parameters: Mapping[str, Any],
+    summary: ScenarioSummary,
+    notes: RunNotes,
+    world: World,
+) -> None:
+    # Only the world knows whether it has adopted a release.
+    notes.is_running_system = isinstance(world, SharesData) and world.shares_data
+    if notes.is_running_system and not config.declaration.stress:
+        config = replace(config, run=Run.DECLARED)
+    if config.declaration.facts.workloads and is_at_least(STRESS_RUNS, config):
+        summary.run = config.run
+    await assemble(config, summary, world, notes).run(parameters)
+
+
+def check_backend_allowed(declaration: ScenarioDeclaration, backend: str) -> None:
+    """Raise NotSupported for a backend that the plan excludes."""
+    if declaration.only_on and backend not in declaration.only_on:
+        raise scenario_verdict.Excluded(
+            f"the plan runs it only on {', '.join(declaration.only_on)}"
+        )
+    if backend in declaration.skip_on:
+        reason = declaration.skip_on[backend]
+        raise scenario_verdict.Excluded(
+            f"the plan skips it on {backend}" + (f": {reason}" if reason else "")
+        )

@@ -1,0 +1,32 @@
+"""What one run of a scenario learns, besides its summary, that decides about the other run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+
+class Claim(Enum):
+    """What an expectation says about loads other than the declared one."""
+
+    INVARIANT = auto()
+    """It holds under any load."""
+    CONDITION = auto()
+    """It holds at any timing, but may rely on the service accepting the requests."""
+    WITNESS = auto()
+    """Something can happen, so one run that shows it is enough."""
+
+
+@dataclass(slots=True)
+class RunNotes:
+    claims: dict[str, Claim] = field(default_factory=dict)
+    """The claim of each `expect`, by its line."""
+    measured: set[str] = field(default_factory=set)
+    """The lines of the expectations that contain a measure."""
+    remarks: list[str] = field(default_factory=list)
+    """The remarks on the races that the run could not provoke or judge."""
+    is_partial: bool = False
+    """True if a stress run has left something to the declared run."""
+    turned_away: int = 0
+    """The requests that a working service refused as too many, or served too late."""
+    is_running_system: bool = False
