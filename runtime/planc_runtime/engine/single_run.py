@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import time
+from collections import Counter
 from collections.abc import Mapping
 from contextlib import nullcontext
 from dataclasses import replace
@@ -159,6 +160,7 @@ async def _run_in_world(
     notes: RunNotes,
     world: World,
 ) -> None:
+    config = replace(config, added=Counter())
     # Only the world knows whether it has adopted a release.
     notes.is_running_system = isinstance(world, SharesData) and world.shares_data
     if notes.is_running_system and not config.declaration.stress:

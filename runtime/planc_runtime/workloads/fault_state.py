@@ -6,6 +6,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 
+class Disturbance(NamedTuple):
+    """A scheduled fault or step that should meet a clump."""
+
+    at: float
+    interrupts: bool
+
+
 class FaultState(NamedTuple):
     """The faults of a scenario at one moment."""
 
@@ -14,8 +21,8 @@ class FaultState(NamedTuple):
     ended: int
     restart_edges: int
     """The number of times that a restart has begun or ended."""
-    upcoming: tuple[float, ...] = ()
-    """The times of the scheduled faults and steps that should meet a clump, in order."""
+    upcoming: tuple[Disturbance, ...] = ()
+    """In the order of their times."""
 
     @property
     def is_active(self) -> bool:

@@ -39,14 +39,23 @@ class Mix:
         """Put back a kind from `next` in the place of a coming one. Return whether that worked."""
         if kind is wanted:
             return True
-        if len(self._coming) < self._batch and self._left > 0:
-            self._extend()
+        self._look_ahead()
         usual = self._shares[wanted] * len(self._coming)
         if self._coming.count(wanted) <= usual * (_KEPT_IF_URGENT if urgent else _KEPT):
             return False
         places = [place for place, each in enumerate(self._coming) if each is wanted]
         self._coming[self._rng.choice(places)] = kind
         return True
+
+    def is_ahead(self, kinds: Sequence[OperationKind]) -> bool:
+        """Return whether some kinds have had more than their share so far."""
+        self._look_ahead()
+        usual = sum(self._shares[each] for each in kinds) * len(self._coming)
+        return sum(map(self._coming.count, kinds)) < usual - 1
+
+    def _look_ahead(self) -> None:
+        if len(self._coming) < self._batch and self._left > 0:
+            self._extend()
 
     def _extend(self) -> None:
         size = int(max(1, min(self._batch, self._left)))

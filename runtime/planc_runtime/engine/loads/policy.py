@@ -21,10 +21,10 @@ from planc_runtime.plan.actions import (
 )
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads.drive import AS_DECLARED, Sender
-from planc_runtime.workloads.fault_state import FaultState
+from planc_runtime.workloads.fault_state import Disturbance, FaultState
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec
 from planc_runtime.workloads.stress.scheduler import ClumpSender
-from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.faults import HEALED_BY_START, INTERRUPTING
 from planc_vocabulary.load_rules import rules_for
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
@@ -44,7 +44,7 @@ class LoadPolicy:
     def __init__(self, config: ScenarioConfig, phases: RunPhases, faults: ActiveFaults) -> None:
         self._config, self._phases, self._faults = config, phases, faults
         self.rules = frozenset(rules_for(config.declaration.facts, config.run))
-        self._upcoming: list[float] = []
+        self._upcoming: list[Disturbance] = []
         self._step_times: list[float] = []
 
     def prepare(
@@ -77,17 +77,18 @@ class LoadPolicy:
         if first is None:
             await asyncio.sleep(seconds)
             return
-        self._upcoming = sorted((*self._upcoming, at))
+        coming = Disturbance(at, isinstance(first, Fault) and first.kind in INTERRUPTING)
+        self._upcoming = sorted((*self._upcoming, coming))
         try:
             await asyncio.sleep(seconds)
         finally:
-            self._upcoming.remove(at)
+            self._upcoming.remove(coming)
 
     def fault_state(self) -> FaultState:
         faults = self._faults.all
         restarts = [each for each in faults if each.kind in HEALED_BY_START]
         return FaultState(
-            bool(self._upcoming) and self._upcoming[0] - self._phases.now() < _IMMINENT,
+            bool(self._upcoming) and self._upcoming[0].at - self._phases.now() < _IMMINENT,
             len(faults),
             sum(each.record.end is not None for each in faults),
             len(restarts) + sum(each.record.end is not None for each in restarts),

@@ -35,8 +35,8 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
-from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.bytecode_facts import names_in

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from math import inf
 
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.history.windows import SETTLE
-from planc_runtime.interfaces.reply_class import SERVED
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import SERVED, ReplyClass
+
+_OF_CAPACITY = (ReplyClass.ERROR, ReplyClass.MISSED_DEADLINE)
+_FEWEST_ERRORS = 3
 
 
 def count_turned_away(oplog: OperationLog, phases: RunPhases, faults: ActiveFaults) -> int:
@@ -18,6 +25,8 @@ def count_turned_away(oplog: OperationLog, phases: RunPhases, faults: ActiveFaul
     # A recovery can take long, so only the time before the first fault shows what the load did.
     first_fault = min((each.start for each in periods), default=inf)
     times = [at for b in blocks for load in b.loads for at in load.turned_away if at < first_fault]
+    if not times and any(e.outcomes[Outcome.OK] < e.sent for b in blocks for e in b.loads):
+        times = _errors_of_crowds(oplog.history, first_fault)
     times += [at for at in oplog.turned_away if not overlaps_any(at, at, periods)]
     if not (times and blocks) or any(at > blocks[-1].end + SETTLE for at in oplog.turned_away):
         return 0
@@ -25,3 +34,19 @@ def count_turned_away(oplog: OperationLog, phases: RunPhases, faults: ActiveFaul
     if not served or max(served) < blocks[-1].end - SETTLE:
         return 0
     return sum(at >= served[0] for at in times)
+
+
+def _errors_of_crowds(history: History, before: float) -> list[float]:
+    """Return the times of errors if each needed three operations at once. A race needs only two."""
+    spans = [
+        (o.invoked, o.completed, o.reply_class in _OF_CAPACITY)
+        for o in history
+        if o.workload and o.completed is not None and o.completed < before
+        if kind_of(o) != REQUEST and not is_stream_event(o)
+    ]
+    errors = [(start, end) for start, end, is_error in spans if is_error]
+    if len(errors) < _FEWEST_ERRORS:
+        return []
+    starts, ends = sorted(each[0] for each in spans), sorted(each[1] for each in spans)
+    crowds = (bisect_left(starts, end) - bisect_right(ends, start) for start, end in errors)
+    return [end for _, end in errors] if min(crowds) > 2 else []

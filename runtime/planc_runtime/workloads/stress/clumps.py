@@ -1,8 +1,7 @@
 """Clumps: groups of operations that are sent close together, in shapes that the seed draws.
 
 Evenly spaced requests reach a fast service one at a time, random keys seldom meet, and a fault
-finds the service idle. Each clump draws its own probabilities, as in swarm testing, because one
-fixed probability would seldom produce the extremes that races need.
+finds the service idle. A clump knows only whether an operation reads or changes data.
 """
 
 from __future__ import annotations
@@ -10,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from enum import Enum, auto
+from functools import partial
 from random import Random
 
 from planc_runtime.workloads.operation_rules import GeneratedOperation
 
-_SIZES = (1, 1, 1, 2, 2, 3, 3, 4, 4, 4, 6)
 _MOST_INTERRUPTED = 8
+_SHORTEST_DELAY = 0.001
 LONGEST_LEAD = 4.0
 """The usual durations before a fault at which its clump may begin."""
 
@@ -28,6 +28,15 @@ class Wanted(Enum):
     """That of the clump's last change."""
     READ = auto()
     CHANGE = auto()
+    INTERRUPTIBLE = auto()
+    """A change whose unknown outcome excuses no loss, as that of a dequeue would."""
+
+
+_LETTERS = {"?": Wanted.ANY, "s": Wanted.SAME, "r": Wanted.READ, "c": Wanted.CHANGE}
+_SHAPES = ("c", "c", "cs", "cs r", "csss", "c???", "crrr", "rc r", "c rs r", "c rs r", "c s r r r")
+"""Each letter is an operation. Those of a word overlap, and the next word follows their answer."""
+_SHAPES_OF_READS = ("r", "r", "r", "?", "rrr")
+"""These come while the changes are ahead of the mix."""
 
 
 @dataclass(slots=True)
@@ -50,45 +59,45 @@ class Slot:
     shares_key: bool = False
     offset: float = 0.0
     """The usual durations after the start of its predecessor, or else before a fault."""
+    delay: float = 0.0
+    """Seconds after a fault or a step, whose own duration is unknown."""
     awaits: bool = False
     """True if it is sent when its predecessor has ended."""
     meets_fault: bool = False
 
 
-def draw_clump(rng: Random, largest: int) -> list[Slot]:
+def draw_clump(rng: Random, *, with_changes: bool) -> list[Slot]:
     """Return the slots of the next clump, in order."""
-    size = min(largest, rng.choice(_SIZES))
-    clump = Clump(resumes_key=rng.random() < 0.4, few_clients=size > 1 and rng.random() < 0.4)
-    sharing = rng.choice((0.0, 1.0, 1.0, 1.0))
-    awaiting = rng.choice((0.0, 0.0, 0.0, 0.4, 0.4, 1.0))
-    spread = rng.choice((0.0, 0.0, 0.3, 1.0))
-    kinds = rng.choice(([Wanted.ANY], [Wanted.SAME], [Wanted.READ], [Wanted.SAME, Wanted.READ]))
-    return [Slot(clump)] + [
-        Slot(
-            clump,
-            rng.choice(kinds),
-            shares_key=rng.random() < sharing,
-            offset=spread * rng.random(),
-            awaits=rng.random() < awaiting,
-        )
-        for _ in range(size - 1)
+    words = rng.choice(_SHAPES if with_changes else _SHAPES_OF_READS).split()
+    is_serial = len(words) > 1 and all(len(word) == 1 for word in words)
+    clump = Clump(resumes_key=rng.random() < 0.2, few_clients=is_serial or rng.random() < 0.25)
+    shares_key = len(words) > 2 or rng.random() < (0.75 if with_changes else 0.3)
+    spread = rng.choice((0.0, 0.0, 0.3, 0.6, 1.0))
+    return [
+        Slot(clump, _LETTERS[letter], shares_key, spread * rng.random(), awaits=place == 0)
+        for word in words
+        for place, letter in enumerate(word)
     ]
 
 
-def draw_fault_clump(rng: Random, clients: int) -> list[Slot]:
+def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool) -> list[Slot]:
     """Return the slots before a fault. A load that can fill only the first few still varies them.
 
     The fault meets most of the operations at some stage. The others end just before it, so that it
-    also meets the work that follows a response.
+    also meets the work that follows a response. Unless it `interrupts`, some come just after it.
     """
     clump, slots = Clump(), []
+    change = partial(Slot, clump, Wanted.INTERRUPTIBLE)
     stages, leads = _scattered(rng), _scattered(rng)
     for place in range(min(clients, _MOST_INTERRUPTED)):
-        slots.append(Slot(clump, Wanted.CHANGE, offset=next(stages), meets_fault=True))
+        if place % 4 == 3:
+            slots.append(Slot(clump, Wanted.READ, shares_key=True, offset=rng.uniform(0.2, 0.5)))
+        else:
+            slots.append(change(offset=next(stages), meets_fault=True))
+        if place % 2 == 0 and not interrupts:
+            slots.append(change(delay=_SHORTEST_DELAY * 3 ** (place / 2 + rng.random())))
         if place % 2 == 0:
-            slots.append(Slot(clump, Wanted.CHANGE, offset=LONGEST_LEAD ** (next(leads) ** 2)))
-        if place % 4 == 2:
-            slots.append(Slot(clump, Wanted.READ, shares_key=True, offset=rng.uniform(0.3, 0.6)))
+            slots.append(change(offset=LONGEST_LEAD ** (next(leads) ** 2)))
     return slots
 
 

@@ -9,10 +9,10 @@ import asyncio
 import math
 from collections import deque
 from collections.abc import Callable
-from itertools import pairwise
+from itertools import islice, pairwise, takewhile
 from random import Random
 
-from planc_runtime.workloads.fault_state import FaultReader
+from planc_runtime.workloads.fault_state import Disturbance, FaultReader
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.clumps import (
     LONGEST_LEAD,
@@ -24,13 +24,13 @@ from planc_runtime.workloads.stress.clumps import (
 from planc_runtime.workloads.stress.dispatcher import Dispatcher, Turn
 from planc_runtime.workloads.stress.generator import ClumpGenerator
 
-_LONGEST_HOLD = 0.25
+_LONGEST_HOLD = 0.16
 """Seconds for which a clump gathers, unless a load is so slow that a pair needs longer."""
 _LONGEST_HOLD_ALONE = 0.05
 """The same for a single client, which races with no other and may be keeping a lease alive."""
 _LONGEST_SAVING = 3.0
 """Seconds before a fault from which every second operation may be saved for its clump."""
-_CALM = 0.05
+_CALM = 0.1
 """The last part of a load has no clumps, so that later steps find no backlog of planc's making."""
 _BEAT = 0.29
 """Seconds between the clumps that several loads or processes send together."""
@@ -71,19 +71,22 @@ class Gatherer:
         is_at_edge = state.begun + state.ended > self._fault_edges
         self._fault_edges = state.begun + state.ended
         hold = self._longest_hold(interval)
-        at = next((each for each in state.upcoming if now < each < self._end), math.inf)
-        self._has_saved = not is_at_edge and self._save_for_fault(due, now, at, interval)
+        coming = next((each for each in state.upcoming if now < each.at < self._end), None)
+        self._has_saved = not is_at_edge and self._save_for_fault(due, now, coming, interval)
         if self._has_saved:
             return
         is_urgent = is_at_edge or self._dispatcher.is_behind or now + interval >= self._calm_from
         if not is_urgent and self._save_for_beat(due, now, min(interval, _LONGEST_HOLD)):
             return
         if not self._slots:
-            self._slots.extend(
-                draw_clump(self._rng, self._largest_clump(hold, interval))[: self._most]
-            )
+            self._slots.extend(self._next_clump())
         self._held.append(Turn(due, self._slots.popleft()))
-        if is_urgent or not self._slots:
+        # A slow load sends a clump in parts, and keeps together those that should overlap.
+        overlapping = sum(
+            1 for _ in takewhile(lambda e: not e.awaits, islice(self._slots, 1, None))
+        )
+        needed = 1 + overlapping if self._slots and self._slots[0].awaits else 1
+        if is_urgent or not self._slots or len(self._held) + needed > self._room(hold, interval):
             self.flush()
         elif self._timer is None:
             self._timer = asyncio.get_running_loop().call_later(hold, self.flush)
@@ -93,7 +96,6 @@ class Gatherer:
         if self._timer is not None:
             self._timer.cancel()
         held, self._held, self._timer = self._held, [], None
-        self._slots.clear()
         for turn, successor in pairwise(held):
             turn.successor = successor
         if held:
@@ -104,19 +106,25 @@ class Gatherer:
             return interval * self._clients
         return _LONGEST_HOLD_ALONE if self._clients == 1 else max(_LONGEST_HOLD, 1.5 * interval)
 
-    def _largest_clump(self, hold: float, interval: float) -> int:
-        if self._spec.rate is not None:
-            return 1 + int(hold / interval)
-        # Clients without pauses overlap anyway, and each clump lowers their throughput.
-        return self._clients if self._spec.think or self._rng.random() < 0.2 else 1
+    def _room(self, hold: float, interval: float) -> int:
+        """Return how many operations can be held at a time."""
+        room = self._clients if self._spec.rate is None else 1 + int(hold / interval)
+        return min(room, self._most or room)
 
-    def _save_for_fault(self, due: float, now: float, at: float, interval: float) -> bool:
-        if at - now > _LONGEST_SAVING:
+    def _next_clump(self) -> list[Slot]:
+        # Clients without pauses overlap anyway, and each clump lowers their throughput.
+        if self._spec.rate is None and not self._spec.think and self._rng.random() < 0.8:
+            return [Slot(Clump())]
+        return draw_clump(self._rng, with_changes=self._generator.has_spare_changes)
+
+    def _save_for_fault(
+        self, due: float, now: float, coming: Disturbance | None, interval: float
+    ) -> bool:
+        if coming is None or (at := coming.at) - now > _LONGEST_SAVING:
             return False
         if at not in self._before_faults:
-            self._before_faults = {
-                at: deque(draw_fault_clump(self._rng, self._clients)[: self._most])
-            }
+            drawn = draw_fault_clump(self._rng, self._clients, interrupts=coming.interrupts)
+            self._before_faults = {at: deque(drawn[: self._most])}
         slots = self._before_faults[at]
         duration = self._dispatcher.usual_duration(self._generator.interruptible) if slots else 0
         if not duration:
@@ -130,7 +138,9 @@ class Gatherer:
             is_needed = not self._has_saved and left <= (2 * len(slots) - 1) * interval
         if is_needed:
             slot = slots.popleft()
-            self._dispatcher.release(Turn(due, slot), at - now - slot.offset * duration)
+            self._dispatcher.release(
+                Turn(due, slot), at - now - slot.offset * duration + slot.delay
+            )
         return is_needed
 
     def _save_for_beat(self, due: float, now: float, longest: float) -> bool:

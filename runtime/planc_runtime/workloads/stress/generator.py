@@ -40,6 +40,14 @@ class ClumpGenerator(OperationGenerator):
         """The keys that changed last. Reads look at them before a write can hide a race."""
         return deque(maxlen=_MOST_UNREAD)
 
+    @cached_property
+    def _changing(self) -> list[OperationKind]:
+        return [e for e in self._kinds if self._spec.mix[e.name] and e not in self._reading]
+
+    @property
+    def has_spare_changes(self) -> bool:
+        return bool(self._changing) and not self._mix.is_ahead(self._changing)
+
     @property
     def may_share(self) -> bool:
         return self._spec.shares_keys and not self.is_filling_keys
@@ -49,7 +57,7 @@ class ClumpGenerator(OperationGenerator):
         kind, sent = self._kind_for(slot), slot.clump.sent
         keys = self._keys_for(slot, kind) if self.may_share else []
         op = self._on_keys(kind, keys, process)
-        is_rival = bool(keys and slot.shares_key)
+        is_rival = bool(keys and sent and slot.shares_key)
         if sent and not keys:
             op = self._apart(op, sent)
         elif sent and kind is sent[0][0] and "target" in kind.meaning.roles:
@@ -67,15 +75,18 @@ class ClumpGenerator(OperationGenerator):
         match slot.wanted:
             case Wanted.SAME:
                 wanted = changes[-1:]
-            case Wanted.READ if changes:
+            case Wanted.READ:
                 wanted = self._reading
             case Wanted.CHANGE:
+                wanted = self._changing
+            case Wanted.INTERRUPTIBLE:
                 wanted = self.interruptible
             case _:
                 wanted = []
         if not wanted or kind in wanted:
             return kind
-        other, is_urgent = self._rng.choice(wanted), slot.wanted is Wanted.CHANGE
+        [other] = self._rng.choices(wanted, [self._spec.mix[each.name] for each in wanted])
+        is_urgent = slot.wanted is Wanted.INTERRUPTIBLE
         return other if self._mix.exchange(kind, other, urgent=is_urgent) else kind
 
     def _keys_for(self, slot: Slot, kind: OperationKind) -> list[str]:
