@@ -37,7 +37,7 @@ class ResultKind(StrEnum):
     UNEXPECTED_EXIT = "unexpected_exit"
     CRASH_LOOP = "crash_loop"
     NOT_SERVING = "not_serving"
-    """A request kept failing after the faults, in a scenario with the tag `serves-again`."""
+    """A request kept failing after the faults were healed."""
     RUNAWAY = "runaway"
     """The nodes exceeded the run's budget. As a reason, they were about to when it was stopped."""
     HAND_BACK = "hand_back"

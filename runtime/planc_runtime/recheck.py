@@ -21,11 +21,16 @@ from typing import Any
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
+from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power
-from planc_runtime.engine.verdicts.fault_evidence_checks import durable_across, faults_of
+from planc_runtime.engine.verdicts.fault_evidence_checks import (
+    durable_across,
+    faults_of,
+    holds_across,
+)
 from planc_runtime.errors import CannotRun, PlancError
-from planc_runtime.history import History, Result, Verdict
+from planc_runtime.history import History, Result, Verdict, session_links
 from planc_runtime.history.importers import Import, Undecided
 from planc_runtime.history.importers.unsupported_workloads import (
     GENERATE,
@@ -294,7 +299,14 @@ def _check(
     budget = Budget(options.states, options.seconds, options.memory)
     faults = _faults_during(options.history, history) if wanted == DURABILITY else []
     given = {**given, "faults": faults} if faults else given
+    # A plan's joined history names the folder of each scenario.
+    path = options.history
+    path = path.parent / "scenarios" / Path(name).name / path.name if name else path
+    if wanted in OF_SESSIONS:
+        history = in_sessions(history, _links_beside(path))
     verdict = HISTORY_CHECKS[wanted](history, options=given, budget=budget)
+    if wanted in OF_SESSIONS:
+        verdict = holds_across(wanted, verdict, history, _faults_during(path, history))
     verdict = durable_across(verdict, [history], faults)
     rng = Random(f"power/{wanted}")
     measured = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
@@ -310,6 +322,16 @@ def _check(
     else:
         print("\n".join(_lines(name, "" if single_property else wanted, verdict)))
     return verdict.result
+
+
+def _links_beside(path: Path) -> session_links.SessionLinks:
+    try:
+        return session_links.read_links(path.parent) if path.name == "history.jsonl" else {}
+    except (OSError, ValueError) as error:
+        raise CannotRun(
+            f"{path.with_name(session_links.FILE_NAME)} cannot be read: {error}",
+            help="without this file, an unknown outcome ends a session",
+        ) from error
 
 
 def _faults_during(path: Path, history: History) -> list[Fault]:

@@ -20,6 +20,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.startup.planted_bug_selection import check_plant
+from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -31,6 +32,8 @@ from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
+from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
+from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.engine.verdicts.scenario_verdict import (
     OutOfTime,
@@ -41,6 +44,7 @@ from planc_runtime.engine.verdicts.scenario_verdict import (
 from planc_runtime.errors import Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
+from planc_runtime.history.session_links import write_links
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
 
@@ -71,6 +75,8 @@ class Lifecycle:
     aborts: AbortMonitor
     missed_deadlines: MissedDeadlines
     recovery: ServiceRecovery
+    lasting_errors: LastingErrors
+    interrupted_flows: InterruptedFlows
     reach: Reach
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
@@ -163,6 +169,8 @@ class Lifecycle:
         await self.interpreter.check_invariants()
         if body_end is not None and self.config.options.points is None:
             await self.recovery.check()
+            await self.lasting_errors.check(body_end)
+            await self.interrupted_flows.check()
         unreached = [] if body_end is None else await self.reach.examine(body_end)
         await self.crash_loops.check()
         await check_hand_back(
@@ -185,6 +193,8 @@ class Lifecycle:
         path = self.config.folder / "history.jsonl"
         with writing(path):
             self.oplog.history.write_jsonl(path)
+            links = session_links(self.oplog.history, self.outcome.phases.workloads)
+            write_links(links, self.config.folder)
         if not verdict_only:
             self.monitors.store(self.topology.nodes(), summary.faults)
 

@@ -18,6 +18,7 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.follow_up import FollowUp
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
@@ -84,6 +85,8 @@ from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
+from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
+from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.meetings import Meetings
@@ -389,6 +392,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         searches,
         aborts,
     )
+    follow_up = FollowUp(config, topology, recorder, phases, faults, overload, client_factory)
     return Lifecycle(
         config,
         topology,
@@ -409,5 +413,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         aborts,
         missed_deadlines,
         recovery,
+        LastingErrors(recorder, oplog, phases, faults, follow_up),
+        InterruptedFlows(recorder, oplog, phases, faults, follow_up),
         Reach(config, summary, overlap_check, restarted_nodes, Meetings(oplog, phases, faults)),
     )

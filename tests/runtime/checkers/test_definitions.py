@@ -19,6 +19,7 @@ from hypothesis import strategies as st
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.realtime_order import precedes
+from planc_runtime.checkers.sessions.across_restarts import in_sessions
 from planc_runtime.history import History, Operation, Outcome, Result
 from support.histories import Shape, history, op, valid_history
 
@@ -40,6 +41,17 @@ def shuffled(rng: random.Random, made: History) -> History:
     return history(*(replace(o, index=-1) for o in operations))
 
 
+def with_long_sessions(made: History) -> History:
+    """Let each new process continue one that has had an unknown outcome."""
+    links, ended = {}, []
+    for o in made:
+        if o.process not in links:
+            links[o.process] = ended.pop() if ended else o.process
+        if o.outcome is Outcome.UNKNOWN:
+            ended.append(links[o.process])
+    return in_sessions(made, links)
+
+
 # --- session guarantees ---------------------------------------------------------------------------
 
 
@@ -47,12 +59,17 @@ def shuffled(rng: random.Random, made: History) -> History:
     "guarantee", ["read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"]
 )
 @settings(max_examples=150, deadline=None)
-@given(seed=SEEDS)
-@example(seed=7057)
-def test_session_guarantees_match_their_definitions(guarantee: str, seed: int) -> None:
+@given(seed=SEEDS, linked=st.booleans())
+@example(seed=7057, linked=False)
+def test_session_guarantees_match_their_definitions(
+    guarantee: str, seed: int, linked: bool
+) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=16, keys=2, unknown=0.1, kinds=("read", "read", "write"))
-    made = shuffled(rng, valid_history(rng, MODELS["register"], shape))
+    valid = valid_history(rng, MODELS["register"], replace(shape, unknown=0.3) if linked else shape)
+    valid = with_long_sessions(valid) if linked else valid
+    assert not fails(guarantee, valid)
+    made = shuffled(rng, valid)
     writes = {(o.key, str(o.args[1])): o for o in made if o.f == "write"}
     reads = [(o, writes.get((o.key, str(o.value)))) for o in made if o.f == "read"]
     # A read that precedes its write is outside the scope of the session guarantees.
@@ -69,7 +86,7 @@ def _behind(made: History, guarantee: str) -> Iterator[bool]:
         return o if o.f == "write" else writers.get((o.key, str(o.value)))
 
     def has_result(o: Operation) -> bool:
-        return o.f == "write" or o.outcome is Outcome.OK
+        return o.outcome is Outcome.OK
 
     def before(o: Operation) -> list[Operation]:
         return [
@@ -141,7 +158,9 @@ def test_messages_are_counted_as_defined(seed: int, drained: bool) -> None:
 @given(seed=SEEDS)
 def test_the_order_per_sender_matches_its_definition(seed: int) -> None:
     rng = random.Random(seed)
-    made = shuffled(rng, queue(rng, drained=False))
+    valid = with_long_sessions(queue(rng, drained=False))
+    assert not fails("ordered-per-sender", valid)
+    made = shuffled(rng, valid)
     sent = {str(o.args[1]): o for o in made if o.f == "enqueue" and o.outcome is not Outcome.FAIL}
     got: dict[int, list[Operation]] = {}
     for take in made:
@@ -155,6 +174,7 @@ def test_the_order_per_sender_matches_its_definition(seed: int) -> None:
         for mine in got.values()
         for place, earlier in enumerate(mine)
         for later in mine[place + 1 :]
+        if later.outcome is Outcome.OK
     )
     assert fails("ordered-per-sender", made) == wrong
 

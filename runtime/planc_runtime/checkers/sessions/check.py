@@ -1,8 +1,8 @@
 """Checkers for read-your-writes, monotonic reads, monotonic writes and writes-follow-reads.
 
 The definitions are from Terry et al., "Session Guarantees for Weakly Consistent Replicated Data"
-(PDIS 1994). A session is a process. Each guarantee defines versions that the session's later reads
-must not be older than:
+(PDIS 1994). A session is a process, which may go on after an unknown outcome. Each guarantee
+defines versions that the session's later reads must not be older than:
 
 - read-your-writes: the versions that the session wrote;
 - monotonic-reads: the versions that it read;

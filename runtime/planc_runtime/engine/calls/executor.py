@@ -8,6 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
+from math import inf
 from socket import gaierror
 from ssl import SSLError
 from typing import Any, TypeVar, cast
@@ -287,6 +288,7 @@ class CallExecutor:
             raise NoResponse(request_line, message, ReplyClass.TIMEOUT) from None
         except (NotSent, NoAnswer) as error:
             raise NoResponse(request_line, failure_text(error, tls), _ending(error)) from None
+        self._oplog.http_error_at = began if fields["status"] >= 500 else -inf
         if must and fields["status"] >= 400:
             raise StepFailed(f"{request_line} answered {fields['status']}")
         return {**fields, "latency": self._context.now() - began}

@@ -5,6 +5,7 @@ unique.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from math import inf
 
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
@@ -43,6 +44,8 @@ class OperationLog:
     """The calls of steps, by cluster."""
     calls: dict[tuple[Client, str], list[Operation]] = field(default_factory=dict)
     """Every call of a step, by client and operation, for the invariants across services."""
+    http_error_at: float = -inf
+    """When the latest `http` step was sent, if it got a server error."""
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
     is_watched: bool = False

@@ -22,6 +22,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.engine.verdicts.lasting_errors import TEXT
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -33,8 +34,6 @@ from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.result_kinds import ResultKind
 
-TEXT = "every request works again"
-"""Saved findings are recognized by this text."""
 _BOUND, _BOUND_ALONE = 30.0, 10.0
 """Seconds after the last fault. A single node has no leases or sessions of others to wait for."""
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
+from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, untested_restarts
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
@@ -66,6 +67,12 @@ def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
     return bool(restarts) and bool(Evidence([normalize_history(history)]).unspanned(restarts))
 
 
+def lacks_sessions(prop: str, history: History, faults: Sequence[Fault]) -> bool:
+    """Return whether some restart has not been tested for a property of sessions."""
+    restarts = _restarts(faults)
+    return prop in OF_SESSIONS and bool(restarts and untested_restarts(prop, history, restarts))
+
+
 def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
     """Return the verdict on a property if the run could have shown data loss in a restart.
 
@@ -83,6 +90,15 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
         return (
             _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
         )
+    if prop in OF_SESSIONS:
+        # A restart after the last response is no part of the history.
+        last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
+        if untested := untested_restarts(prop, history, [f for f in restarts if f.start <= last]):
+            reason = (
+                f"no session spans {untested[0]}, and the data from before it was not seen intact: "
+                "restart the node in the middle of one `run`, with few keys"
+            )
+            return _inconclusive(verdict, reason)
     if noun := _SEQUENCE_PROPERTIES.get(prop):
         issued = [
             o.invoked

@@ -7,11 +7,14 @@ from dataclasses import dataclass, replace
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
+from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.engine.loads.key_reservation_policy import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -24,6 +27,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
     durable_across,
     faults_of,
     holds_across,
+    lacks_sessions,
     lacks_survivors,
 )
 from planc_runtime.engine.verdicts.final_reads import FinalReads
@@ -45,8 +49,8 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
 from planc_vocabulary.final_read_properties import NEED_DRAIN
-from planc_vocabulary.simulator_versions import CURRENT
-from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
+from planc_vocabulary.simulator_versions import CURRENT, STRESS_RUNS
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 
 LOST = "no-acknowledged-write-lost"
 _WINDOW_EDGE_NOTE = (
@@ -114,7 +118,17 @@ class HistoryChecks:
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             await self.queue_drain.drain()
             verdict = check()
+        if verdict.result is Result.PASSED and self._needs_reads_for_sessions(wanted):
+            await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
+            verdict = check()
         return holds_across(prop, verdict, self._history(wanted), faults)
+
+    def _needs_reads_for_sessions(self, wanted: HistoryIs) -> bool:
+        """Return whether final reads must replace a session. Earlier simulators send none."""
+        version = simulator_version(self.config.declaration, self.config.options)
+        if wanted.prop not in SESSION_PROPERTIES or (version or STRESS_RUNS) < STRESS_RUNS:
+            return False
+        return lacks_sessions(wanted.prop, self._history(wanted), self._faults())
 
     async def _check_window(self, wanted: HistoryIs, window: Window) -> Verdict:
         prop, full_history = wanted.prop, self._history(wanted)
@@ -136,6 +150,13 @@ class HistoryChecks:
         return unless_silent(verdict, full_history, window, self.phases)
 
     def _history(self, wanted: HistoryIs) -> History:
+        """Return the history that the checker of an expectation examines."""
+        history = self._operations(wanted)
+        if wanted.prop not in OF_SESSIONS:
+            return history
+        return in_sessions(history, session_links(self.oplog.history, self.phases.workloads))
+
+    def _operations(self, wanted: HistoryIs) -> History:
         """Return the operations that an expectation is about."""
         history = shared_history(wanted.workload, self.oplog, self.phases)
         if _may_be_leased(wanted):

@@ -20,6 +20,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.outage_claims import CLAIMS_OUTAGE, as_if_recovered
 from planc_runtime.engine.verdicts.overload_correction import (
     AS_RECORDED,
     OverloadCheck,
@@ -63,7 +64,11 @@ class MeasureChecks:
     overload_check: OverloadCheck
 
     def take_measurement(
-        self, wanted: Measure, window: Window | None, correction: OverloadCorrection = AS_RECORDED
+        self,
+        wanted: Measure,
+        window: Window | None,
+        correction: OverloadCorrection = AS_RECORDED,
+        history: History | None = None,
     ) -> Measurement:
         """Compute a measure from the history. The measure's own window takes precedence."""
         if wanted.metric is not None:
@@ -78,7 +83,7 @@ class MeasureChecks:
         is_shared = MEASURES_BY_LABEL[wanted.name].needs_shared_history
         return measure(
             wanted.name,
-            correction.history(self._of(wanted.on)),
+            correction.history(history or self._of(wanted.on)),
             correction.timeline(load_timeline) if wanted.target is None else self.phases.timeline(),
             of=of,
             stat=wanted.stat,
@@ -208,7 +213,26 @@ class MeasureChecks:
             return _unmeasured(right, limit)
         requirement = f"{wanted.symbol} {replace(limit, unit=measurement.unit).text}"
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
-        return _verdict(left, measurement, requirement, compare, limit.reason)
+        verdict = _verdict(left, measurement, requirement, compare, limit.reason)
+        if verdict.result is Result.PASSED and self._needs_outage(left, window, compare):
+            verdict.data[CLAIMS_OUTAGE] = True
+        return verdict
+
+    def _needs_outage(
+        self, wanted: Measure, window: Window | None, compare: Callable[[Bounds], Result]
+    ) -> bool:
+        """Return whether a bound on service would be violated if the system had recovered."""
+        row = MEASURES_BY_LABEL.get(wanted.name)
+        if row is None or row.of_nodes or row.better not in ("higher", "lower"):
+            return False
+        best = 0.0 if row.better == "lower" else inf if row.type == "rate" else 1.0
+        if compare(Bounds(best, best)) is Result.PASSED:
+            return False
+        recovered = as_if_recovered(self._of(wanted.on), self.phases.timeline())
+        if recovered is None:
+            return False
+        measurement = self.take_measurement(wanted, window, history=recovered)
+        return measurement.value is not None and compare(measurement.interval) is Result.FAILED
 
     def _limit(
         self, expression: Any, window: Window | None, correction: OverloadCorrection

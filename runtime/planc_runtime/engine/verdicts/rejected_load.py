@@ -42,7 +42,8 @@ class RejectedLoad:
             if not _any_success(self._operations(name)):
                 operations = list(self._operations(name))
                 if any(each.reply_class not in UNANSWERED for each in operations):
-                    yield f"no request of the workload {name} succeeded: {_errors(operations)}"
+                    errors = describe_errors(operations)
+                    yield f"no request of the workload {name} succeeded: {errors}"
 
     def tested_nothing(self, expectations: Iterable[ExpectationSummary]) -> bool:
         """Return whether no load succeeded, although the scenario did not intend that."""
@@ -60,7 +61,9 @@ class RejectedLoad:
         while not _any_success(self._operations()):
             if self.phases.load_since is None or self.phases.now() >= deadline:
                 if ended := [each for each in self._operations() if each.error]:
-                    message = f"no request succeeded, so no fault was injected: {_errors(ended)}"
+                    message = (
+                        f"no request succeeded, so no fault was injected: {describe_errors(ended)}"
+                    )
                     raise Inconclusive(message, help="check the client's credentials and paths")
                 return
             await asyncio.sleep(_POLL_INTERVAL)
@@ -94,7 +97,7 @@ def _accepts_total_failure(expectation: ExpectationSummary) -> bool:
     return is_ratio and worst is not None and data.get("value") == worst
 
 
-def _errors(operations: Sequence[Operation]) -> str:
+def describe_errors(operations: Sequence[Operation]) -> str:
     counts = Counter((each.error or each.outcome.value)[:_MAX_QUOTED] for each in operations)
     listed = [f"{count:,} got {error}" for error, count in counts.most_common(_MAX_LISTED)]
     return ", ".join(listed + ["and others got other errors"] * (len(counts) > _MAX_LISTED))

@@ -1,0 +1,147 @@
+"""Second look at the flows that a fault stopped after the service had accepted their work.
+
+A fault excuses a delay, but not a loss. So the remaining reads and `expect` steps of those flows
+are run when the scenario has ended. A result may also be gone by then because it expires or is
+handed out once, which the same look at flows that did complete shows.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.checkers.verdicts import inconclusive, violated
+from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, requests_of
+from planc_runtime.engine.clients.follow_up import FollowUp
+from planc_runtime.engine.loads.flow_expectations import flow_checks
+from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import STOPPED_AT
+from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.expr import describe
+from planc_vocabulary.result_kinds import LOST, ResultKind
+
+_MAX_FLOWS, _COMPARED = 500, 3
+_DECIDED = frozenset({ReplyClass.VIOLATED, ReplyClass.REJECTED})
+
+
+@dataclass(frozen=True, slots=True)
+class InterruptedFlows:
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    follow_up: FollowUp
+
+    async def check(self) -> None:
+        """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
+        for workload in dict.fromkeys(self.phases.workloads if self.follow_up.is_healed else ()):
+            for name in dict.fromkeys(name for name, _ in flow_checks(workload)):
+                flows = [
+                    o for o in self.oplog.history if o.f == name and o.workload == workload.name
+                ]
+                for position, stopped in _interrupted(flows, fault_periods(self.faults)).items():
+                    rest = Remainder.of(workload, name, position)
+                    if rest is None or self.follow_up.has_failed:
+                        continue
+                    if verdict := await self._verdict(rest, stopped, flows):
+                        location = rest.check.location
+                        self.recorder.record_expectation(location, verdict.wanted, verdict)
+
+    async def _verdict(
+        self, rest: Remainder, stopped: Sequence[Operation], flows: Sequence[Operation]
+    ) -> Verdict | None:
+        history = self.oplog.history.operations
+        sample = stopped[:: 1 + len(stopped) // _MAX_FLOWS]
+        # The youngest comes first, since it is the last to expire.
+        for flow in reversed(sample):
+            if rest.is_superseded(flow, history) or await self._look(rest, flow) is None:
+                continue
+            if await self._perishes(rest, flow, flows):
+                return self._undecided(rest, sample)
+            if miss := await self._wait_for(rest, flow):
+                return self._lost(rest, flow, miss, len(stopped))
+        return None
+
+    async def _look(self, rest: Remainder, flow: Operation) -> Miss | None:
+        """Run the remainder of a flow on one node after another, until one has its result."""
+        misses = []
+        for node in self.follow_up.nodes(rest.workload):
+            miss = await rest.run(flow, self.oplog.history.operations, node, self.follow_up)
+            if miss is None:
+                return None
+            misses.append(miss)
+        # A node that is silent may have the result.
+        return min(misses, key=lambda each: each.is_answer, default=None)
+
+    async def _wait_for(self, rest: Remainder, flow: Operation) -> Miss | None:
+        miss = None
+        async for _ in self.follow_up.attempts():
+            if (miss := await self._look(rest, flow)) is None:
+                break
+        return miss
+
+    async def _perishes(self, rest: Remainder, flow: Operation, flows: Sequence[Operation]) -> bool:
+        """Return whether flows that no fault has touched lose their results at this flow's age."""
+        history, age = self.oplog.history.operations, self.phases.now() - flow.invoked
+        last_fault = max(
+            (e.record.start for e in self.faults.all if e.kind in HEALED_BY_START), default=0.0
+        )
+        later = (o for o in flows if o.invoked > max(last_fault, flow.invoked) and o.succeeded)
+        intact = (o for o in later if not rest.is_superseded(o, history))
+        if not rest.is_last:
+            # Nothing can be compared, and a result may belong to the cookies of its client.
+            return rest.workload.client.cookies
+        for other in islice(intact, _COMPARED):
+            await asyncio.sleep(other.invoked + age - self.phases.now())
+            if (miss := await self._look(rest, other)) and miss.is_answer:
+                return True
+        return False
+
+    def _undecided(self, rest: Remainder, stopped: Sequence[Operation]) -> Verdict | None:
+        """Judge flows whose results are gone anyway by the last answer that they got themselves."""
+        text = (
+            f"the results of `{rest.name}` do not last, so planc cannot tell whether "
+            f"{plural(len(stopped), 'interrupted flow')} lost accepted work"
+        )
+        for flow in stopped:
+            last = requests_of(flow, self.oplog.history.operations)[-1]
+            if last.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT):
+                measured = f"{text}; `{last.f}` of one ended with {last.error}"
+                verdict = inconclusive(describe(rest.check.condition), measured)
+                return replace(verdict, kind=ResultKind.FLOWS_STOPPED)
+        self.recorder.summary.remarks.append(text)
+        return None
+
+    def _lost(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> Verdict:
+        wanted = describe(rest.check.condition)
+        measured = (
+            f"a fault stopped {plural(stopped, f'`{rest.name}` flow')} whose work was accepted; "
+            f"{self.phases.now() - flow.invoked:.0f} s after one of them began, {miss.text}"
+        )
+        if not miss.is_answer:
+            return replace(inconclusive(wanted, measured), kind=ResultKind.FLOWS_STOPPED)
+        requests = requests_of(flow, self.oplog.history.operations)
+        proof = [*requests[:-1][: rest.start], requests[-1]]
+        return violated(wanted, measured, proof, culprits={proof[0].index}, mark=LOST, symptom=LOST)
+
+
+def _interrupted(
+    flows: Sequence[Operation], faults: Sequence[Period]
+) -> dict[int, list[Operation]]:
+    """Return the flows that met a fault and stopped, by the position of their last step."""
+    found = defaultdict(list)
+    for o in flows:
+        has_stopped = STOPPED_AT in o.extra and o.reply_class not in _DECIDED
+        if has_stopped and overlaps_any(o.invoked, o.completed or o.invoked, faults):
+            found[o.extra[STOPPED_AT]].append(o)
+    return found
