@@ -1,11 +1,15 @@
 """A fault excuses a delay, but neither lost work, nor lasting errors, nor a broken session."""
 
+from dataclasses import replace
+
 import pytest
 
 from planc_runtime import recheck
 
+from .families import FAMILIES
 from .families.plans import REGISTER, plan
-from .runner import verdict_and_reason
+from .protocols import through
+from .runner import run_plan, verdict_and_reason
 
 pytestmark = pytest.mark.process
 
@@ -107,6 +111,16 @@ ERRORS = {
 def test_errors_must_end_after_the_heal(tmp_path, behaviour, body, nodes, verdict):
     template = plan("crashing", REGISTER, "clients 4\n rate 20/s", body, nodes=nodes)
     check(tmp_path, template, behaviour, verdict, "still ends with 500" * (verdict == "failed"))
+
+
+@pytest.mark.parametrize("protocol", ["redis", "tcp", "grpc", "python", "flow"])
+def test_lasting_errors_fail_in_any_protocol(tmp_path, protocol):
+    template = plan("crashing", REGISTER, "clients 4\n rate 10/s", CRASH)
+    family = through(replace(FAMILIES["register"], plan=template), protocol)
+    for behaviour, verdict in (("warms_up", "passed"), ("ruined", "failed")):
+        text = family.plan.replace("$behaviour", behaviour).replace("$expectations", "")
+        summary = run_plan(tmp_path, text, files=family.files).summary
+        assert summary.verdict == verdict, summary.because
 
 
 BUSY = "clients 4\n keys 8 uniform"

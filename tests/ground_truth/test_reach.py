@@ -163,7 +163,8 @@ def test_a_node_that_fails_after_the_fault_of_another_has_not_recovered(tmp_path
 
     summary = run(tmp_path, "never_reconnects", PAGES, body, nodes=3)
 
-    assert "n2 failed every request" in summary.because
+    assert "n2 failed every request" in summary.expectations[0].measured
+    assert summary.verdict == "failed"
 
 
 @pytest.mark.parametrize(("target", "verdict"), [("store", "inconclusive"), ("n2", "failed")])

@@ -9,6 +9,7 @@ from typing import Any
 
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.clients.flow_steps import CallStep, FlowSpec, flow_steps
+from planc_runtime.clients.outcome import ACCEPTED
 from planc_runtime.engine.clients.follow_up import FollowUp, is_read, is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.history.operation import Operation
@@ -142,4 +143,6 @@ def _miss(result: Reply, asked: str, last: Reply) -> Miss | None:
     if result.reply_class is ReplyClass.VIOLATED:
         return Miss(f"after {asked}, {result.error}", is_answer=True)
     found = f"ends with {last.error}" if last.error else f"returns {value_text(last.value)}"
+    if last.fields.get("status") == ACCEPTED:
+        found = f"gets {ACCEPTED}"
     return Miss(f"{asked} still {found}", is_answer=last.reply_class not in UNANSWERED)

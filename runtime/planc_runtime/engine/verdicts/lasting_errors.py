@@ -163,6 +163,8 @@ class LastingErrors:
         advice = "if the outage is intended, write `expect availability after heal == 0%`"
         verdict = Verdict(Result.FAILED, measured, wanted, [advice], kind=ResultKind.NOT_SERVING)
         self.recorder.record_expectation(None, TEXT, verdict, Concern.LIVENESS)
+        # A location would replace the text with that of the scenario's first line.
+        self.recorder.summary.expectations[-1].line = self.recorder.summary.line
 
 
 def _to_repeat(suspect: _Suspect) -> Iterator[list[Operation]]:
