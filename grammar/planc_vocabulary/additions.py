@@ -16,6 +16,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_FINAL_READS_OF_EACH_NODE,
 )
 from planc_vocabulary.scenario_facts import Facts, Feature
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 
 class Added(StrEnum):
@@ -68,6 +69,7 @@ def _reads_survivors(facts: Facts) -> bool:
 
 def _reads_back(facts: Facts, setup: Setup) -> bool:
     needed = bool(facts.properties & (NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE))
+    needed |= bool(facts.properties & SESSION_PROPERTIES and facts.faults & HEALED_BY_START)
     is_wanted = needed or Feature.DURABILITY in facts.features or _reads_survivors(facts)
     return is_wanted and "read" in setup.verbs
 
@@ -112,7 +114,8 @@ ADDITIONS = (
     ),
     Addition(
         Added.RECOVERY_PROBE,
-        "repeats of the operations that have not worked since the faults, until they do",
+        "repeats of the operations that have not worked since the faults, and the remaining reads "
+        "of the flows that a fault has stopped",
         lambda f, _: bool(f.workloads and f.faults),
     ),
     Addition(

@@ -121,6 +121,7 @@ def test_lasting_errors_fail_in_any_protocol(tmp_path, protocol):
         text = family.plan.replace("$behaviour", behaviour).replace("$expectations", "")
         summary = run_plan(tmp_path, text, files=family.files).summary
         assert summary.verdict == verdict, summary.because
+        assert summary.added["recovery probe"]
 
 
 BUSY = "clients 4\n keys 8 uniform"

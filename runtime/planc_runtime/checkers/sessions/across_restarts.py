@@ -23,7 +23,7 @@ OF_SESSIONS = SESSION_PROPERTIES | {"ordered-per-sender"}
 def in_sessions(history: History, links: SessionLinks) -> History:
     """Return a history with one process for each session.
 
-    A consumer starts anew, because a restart may hand it older messages that another one had taken.
+    Consumers are not linked, because a restart may hand one the older messages of another.
     """
     return History(
         [

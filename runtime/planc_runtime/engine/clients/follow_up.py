@@ -26,6 +26,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.requests import Http
+from planc_vocabulary.additions import Added
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.operation_verbs import VERBS
 
@@ -72,6 +73,7 @@ class FollowUp:
         endpoints = self.client_factory.endpoints(workload.client, [node], listed=True)
         rng = self.config.rng("follow-up")
         connection = connect(self.spec(workload), endpoints, clock=self.phases.now, rng=rng)
+        self.config.added[Added.RECOVERY_PROBE] += 1
         try:
             return await connection.invoke(operation, args)
         finally:

@@ -22,12 +22,13 @@ from planc_runtime.engine.state.fault_periods import Period, fault_periods, over
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import STOPPED_AT
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.expr import describe
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.result_kinds import LOST, ResultKind
 
 _MAX_FLOWS, _COMPARED = 500, 3

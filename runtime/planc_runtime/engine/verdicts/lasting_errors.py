@@ -19,14 +19,14 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.outage_claims import is_outage_claimed
 from planc_runtime.engine.verdicts.rejected_load import describe_errors
-from planc_runtime.faults.active_fault_registry import HEALED_BY_START, ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of, verb_of
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
-from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.result_kinds import ResultKind
 
 TEXT = "every request works again"
@@ -132,7 +132,7 @@ class LastingErrors:
         restarts = (each.record for each in self.faults.all if each.kind in HEALED_BY_START)
         return any(names.intersection(each.targets) for each in restarts) and not any(
             o.invoked >= healed and o.served and o.node in names
-            for operations in (self.oplog.history, *self.oplog.calls.values())
+            for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in operations
         )
 
