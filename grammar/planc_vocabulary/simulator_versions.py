@@ -18,7 +18,7 @@ READS_FIRST = 7
 """The first version whose loads meet every fault and call, and read first after a fault."""
 STRESS_RUNS = 8
 """The first version that measures in a declared run, and provokes races in a stress run."""
-CURRENT = 7
+CURRENT = 8
 VERSIONS = range(FIRST, CURRENT + 1)
 
 
@@ -27,3 +27,8 @@ def version_for(named: int | None, *, pinned: bool) -> int:
     if named is not None:
         return named
     return FIRST if pinned else CURRENT
+
+
+def heals_by_node(version: int | None) -> bool:
+    """Return whether a fault can end on only some of its nodes. None is a real backend."""
+    return version is None or version >= STRESS_RUNS

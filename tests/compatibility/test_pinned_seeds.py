@@ -141,12 +141,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 7),
-        ("", "", {"seed": 7}, 7),
+        ("", "", {}, 8),
+        ("", "", {"seed": 7}, 8),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 7),
+        ("", "seed 7", {"seed": 8}, 8),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),

@@ -44,6 +44,7 @@ from planc_runtime.engine.probes.hook_runner import HookRunner
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
@@ -103,6 +104,7 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_runtime.workloads.volleys import Volleys
 from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.simulator_versions import heals_by_node
 
 
 def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
@@ -111,7 +113,8 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     recorder = Recorder(config, summary, events)
     summary.added = config.added
     topology = Topology(world)
-    faults = ActiveFaults(topology, config.line, recorder.emit)
+    version = simulator_version(config.declaration, config.options)
+    faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(version))
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)

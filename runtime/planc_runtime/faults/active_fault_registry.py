@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.armed_faults import ArmedFaults
+from planc_runtime.faults.fault_division import Divide
 from planc_runtime.faults.handle import PendingHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
@@ -52,6 +53,8 @@ class ActiveFault:
     """The time on the world's clock at which it was applied, from which its duration counts."""
     is_at_step: bool = False
     """Whether it was injected while a node was held at an I/O step."""
+    divide: Divide | None = None
+    """Divides its handles between its nodes. Without it, the fault ends only as a whole."""
 
 
 @dataclass(slots=True)
@@ -59,6 +62,8 @@ class ActiveFaults:
     _topology: FaultTopology
     _line: Callable[[SourceLocation | None], PlanLine]
     _emit: Callable[..., None]
+    heals_by_node: bool = True
+    """False for earlier simulators, on which healing one node ends a fault on all of its nodes."""
     all: list[ActiveFault] = field(default_factory=list)
     """Every fault of the scenario so far, including those that have been healed."""
     armed: ArmedFaults = field(init=False)
@@ -73,6 +78,7 @@ class ActiveFaults:
         nodes: Sequence[FaultTarget],
         handles: Sequence[FaultHandle],
         since: float,
+        divide: Divide | None = None,
     ) -> ActiveFault:
         """Record a fault that has been applied to some nodes, with its evidence.
 
@@ -93,6 +99,7 @@ class ActiveFaults:
         )
         injected = ActiveFault(self._next_number(), fault.kind, record, nodes, handles, fault)
         injected.since = min(starts, default=self._topology.world.now())
+        injected.divide = divide if self.heals_by_node else None
         injected.is_at_step = fault.trigger is not None
         _update_evidence(injected)
         return self._register(injected)
@@ -103,15 +110,16 @@ class ActiveFaults:
         nodes: Sequence[FaultTarget],
         applying: Awaitable[Sequence[FaultHandle]],
         since: float,
+        divide: Divide | None = None,
     ) -> ActiveFault:
         """Record a fault that takes effect long before it is verified, and wait for its evidence.
 
         Healing it in the meantime also waits until it has been applied.
         """
         pending = PendingHandle(asyncio.ensure_future(applying))
-        injected = self.enter(fault, nodes, [pending], since)
+        injected = self.enter(fault, nodes, [pending], since, divide)
         try:
-            injected.handles = await pending.applying
+            await _await_handles(injected)
         except Exception:
             await self.heal(injected)
             raise
@@ -224,13 +232,60 @@ class ActiveFaults:
                 raise result
 
     async def heal_of(self, nodes: Collection[FaultTarget], kinds: Collection[str] = ()) -> None:
-        """Heal the active faults of some nodes, optionally only those of some kinds."""
-        await self.heal_where(
-            lambda injected: (
-                (not kinds or injected.kind in kinds)
-                and any(node in nodes for node in injected.nodes)
-            )
-        )
+        """Heal the active faults of some nodes, optionally only those of some kinds.
+
+        A fault that can be divided stays active on its other nodes.
+        """
+        wanted = [
+            each
+            for each in self.all
+            if each.record.end is None and (not kinds or each.kind in kinds)
+            if any(node in nodes for node in each.nodes)
+        ]
+        if any(each.divide and {*each.nodes} - {*nodes} for each in wanted):
+            # No block owns a part that has been split off, so nothing else would heal it.
+            await uninterruptible(self._heal_parts(wanted, nodes))
+        else:
+            await self.heal_where(wanted.__contains__)
+
+    async def _heal_parts(
+        self, faults: Sequence[ActiveFault], nodes: Collection[FaultTarget]
+    ) -> None:
+        parts = []
+        try:
+            for each in faults:
+                await _await_handles(each)
+                parts.append(self._split_off(each, nodes))
+                # The other nodes must not be free of the fault for a moment.
+                await _await_handles(each)
+        finally:
+            await self.heal_where(parts.__contains__)
+
+    def _split_off(self, whole: ActiveFault, nodes: Collection[FaultTarget]) -> ActiveFault | None:
+        """Return the part of a fault that ends with some nodes, if there is one.
+
+        A part gets its own record, so that each node's window is true. `whole` keeps the other
+        nodes, because its block and its duration refer to it.
+        """
+        leaving = [node for node in whole.nodes if node in nodes]
+        staying = [node for node in whole.nodes if node not in nodes]
+        if not leaving or whole.record.end is not None:
+            return None
+        if not staying or whole.divide is None or _are_skipped(whole.handles):
+            return whole
+        ending, remaining = whole.divide(whole.nodes, whole.handles, staying)
+        # A record of only those nodes that the fault has missed would count as a missed fault.
+        if _are_skipped(remaining):
+            return whole
+        if _are_skipped(ending):
+            return None
+        part = replace(whole, record=whole.record.model_copy(), nodes=leaving, handles=ending)
+        whole.nodes, whole.handles = staying, remaining
+        for each in (part, whole):
+            each.record.targets = [node.name for node in each.nodes]
+            _update_evidence(each)
+        self.all.insert(self.all.index(whole), part)
+        return part
 
     def _register(self, injected: ActiveFault) -> ActiveFault:
         self.all.append(injected)
@@ -279,6 +334,19 @@ class ActiveFaults:
             if injected.record.hold is not InjectionStatus.SKIPPED
             and injected.kind not in INSTANT_FAULTS
         ]
+
+
+async def _await_handles(injected: ActiveFault) -> None:
+    """Wait until a fault that is being applied has its handles."""
+    while injected.handles and isinstance(pending := injected.handles[0], PendingHandle):
+        handles = await pending.applying
+        if injected.handles[0] is pending:
+            injected.handles = handles
+            _update_evidence(injected)
+
+
+def _are_skipped(handles: Sequence[FaultHandle]) -> bool:
+    return all(handle.evidence.hold is InjectionStatus.SKIPPED for handle in handles)
 
 
 def _update_evidence(injected: ActiveFault) -> None:

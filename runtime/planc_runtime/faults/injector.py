@@ -20,6 +20,7 @@ from planc_runtime.faults.active_fault_registry import (
     uninterruptible,
 )
 from planc_runtime.faults.armed_faults import ArmedFault
+from planc_runtime.faults.fault_division import division_of
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.hook_faults import has_no_undo
@@ -309,6 +310,10 @@ class FaultInjector:
         ending = [each for each in armed.all if nodes is None or {*nodes} & {*each.targets}]
         if ending and self._spawn is None:
             await armed.wait_for_steps(ending)
+        if nodes is not None and self._faults.heals_by_node:
+            await armed.settle()
+            # Disarming would cancel the duration of a fault that stays on other nodes.
+            ending = [each for each in ending if not each.has_fired or {*each.targets} <= {*nodes}]
         await armed.disarm(ending)
         await (self._faults.heal_all() if nodes is None else self._faults.heal_of(nodes))
 
@@ -417,12 +422,16 @@ class FaultInjector:
             applying = self._start(targets)
         else:
             applying = apply_fault(fault, targets, self._topology, rng)
+        nodes = _recorded_targets(fault, targets)
+        divide = division_of(fault, targets, self._topology, rng)
         if fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods):
             # A pod stops serving when its removal is requested, and is gone only much later.
-            injected = await self._faults.enter_while_applying(fault, targets.all, applying, since)
+            injected = await self._faults.enter_while_applying(
+                fault, nodes, applying, since, divide
+            )
         else:
             handles = await applying
-            injected = self._faults.enter(fault, _recorded_targets(fault, targets), handles, since)
+            injected = self._faults.enter(fault, nodes, handles, since, divide)
         if not _is_permanent(fault):
             self.injected.append(injected)
         # A client may have appeared while the fault was being applied.

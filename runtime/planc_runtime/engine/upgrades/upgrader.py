@@ -28,6 +28,7 @@ from planc_runtime.faults.active_fault_registry import (
     ActiveFaults,
     uninterruptible,
 )
+from planc_runtime.faults.fault_division import by_node
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.faults.process_faults import UP
@@ -35,7 +36,7 @@ from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, installed, skipped
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.upgrades import Upgrade, upgrades_in
-from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
 
 Replacements = Mapping[ClusterNode, NodeVersion]
 _HEAL_TIMEOUT = 30.0
@@ -109,21 +110,24 @@ class Upgrader:
     ) -> None:
         since = self.context.now()
         stopped = await asyncio.gather(*(self._stop(n, new, upgrade) for n, new in batch.items()))
-        injected.append(self.faults.enter(upgrade, list(batch), stopped, since))
+        injected.append(self.faults.enter(upgrade, list(batch), stopped, since, by_node))
         await self.on_injected(injected[0])
         try:
-            # Like `start`, this ends the faults that keep the nodes down.
-            await self.faults.heal_where(
-                lambda fault: (
-                    fault.kind in HEALED_BY_START
-                    and not isinstance(fault.statement, Upgrade)
-                    and all(node in batch for node in fault.nodes)
-                )
-            )
+            await self._end_outages(batch)
             await run_concurrently(node.start() for node in batch if node.state not in UP)
         except CannotRun as error:
             message = f"the new version could not be started: {error.message}"
             raise StepFailed(message, help=error.help) from None
+
+    async def _end_outages(self, batch: Replacements) -> None:
+        """End the faults that keep some nodes down, as `start` does."""
+        kinds = HEALED_BY_START.difference(VERSION_CHANGES)
+        if self.faults.heals_by_node:
+            await self.faults.heal_of(batch, kinds)
+        else:
+            await self.faults.heal_where(
+                lambda fault: fault.kind in kinds and all(node in batch for node in fault.nodes)
+            )
 
     async def _stop(self, node: ClusterNode, new: NodeVersion, upgrade: Upgrade) -> CallbackHandle:
         old = node.version

@@ -397,10 +397,12 @@ class CrossServiceChecks:
 
     def _faults(self) -> list[FaultWindow]:
         """Return the faults that were applied, including those without a duration."""
-        windows = {(each.name, each.start): each for each in self.faults.windows()}
+        windows = {(each.name, each.start, each.end): each for each in self.faults.windows()}
         records = (each.record for each in self.faults.all if each.kind not in ("start", "resume"))
         return [
-            windows.get((each.name, each.start), FaultWindow(each.name, each.start, each.start))
+            windows.get(
+                (each.name, each.start, each.end), FaultWindow(each.name, each.start, each.start)
+            )
             for each in records
             if each.hold is not InjectionStatus.SKIPPED
         ]
