@@ -56,6 +56,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self._steps = SimStepWatch(loop) if AT_STEP in settings.faults else None
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
+        native_sockets.take_address_error()
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
         loop.controller = self._host_process(CONTROLLER, "10.77.255.1")
         loop.processes = [loop.controller]

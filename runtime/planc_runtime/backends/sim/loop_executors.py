@@ -72,6 +72,7 @@ class ExecutorMixin(_Base):
                 raise
             except BaseException as error:
                 result, deliver = error, future.set_exception
+            process.check_native_error()
 
             def finish() -> None:
                 if not future.done():

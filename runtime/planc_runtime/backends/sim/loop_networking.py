@@ -284,7 +284,7 @@ class NetworkingMixin(_Base):
         local = await self._datagram_address(local_addr) if local_addr else ("0.0.0.0", 0)
         local = normalized(local[0]), local[1] or process.host.ports.ephemeral("udp")
         transport = DatagramTransport(self.network, process, local, remote, copy_context())
-        if process.host.denies("foreign address", not process.host.owns(local[0])):
+        if not process.host.owns(local[0]):
             raise bind_error(errno.EADDRNOTAVAIL, *local)
         if self.behaviour.socket_states:
             transport.reuse = Reuse(port=bool(reuse_port)) if sock is None else reuse_of(sock)

@@ -1,12 +1,14 @@
 """Detection of sockets that C code has opened on the real network, outside the simulator.
 
 Python's sockets are never really bound or connected during a simulation. A new descriptor with a
-real local port therefore belongs to C code. So does an error that only the real network produces.
+real local port therefore belongs to C code. A socket that failed may be closed at once, but leaves
+the kernel's error in `errno`, which no simulated call sets.
 """
 
 from __future__ import annotations
 
 import ctypes
+import errno
 import socket
 from functools import cache
 from os import listdir
@@ -17,6 +19,8 @@ from planc_vocabulary.platform_support import ON_LOCAL
 from planc_vocabulary.system_calls.descriptors import OWN_DESCRIPTORS, address_family
 
 HELP = f"sockets that C code creates are not simulated, so run the plan with {ON_LOCAL}"
+_ADDRESS_ERRORS = (errno.EADDRNOTAVAIL, errno.ENETUNREACH)
+"""The real kernel's errors for a simulated address."""
 
 
 def refusal(node: str | None) -> NotSupported:
@@ -24,9 +28,25 @@ def refusal(node: str | None) -> NotSupported:
     return NotSupported("sim", f"use a socket of C code in {where}", help=HELP)
 
 
-def is_real_error(text: str) -> bool:
-    """Return whether a node's output has the real kernel's error for a simulated address."""
-    return " assign requested address" in text or "Network is unreachable" in text
+def take_address_error() -> bool:
+    """Return whether this thread's last real error was about an address, and forget it."""
+    locate = _errno_location()
+    current = ctypes.c_int() if locate is None else locate().contents
+    # With `use_errno`, ctypes moves the error to a copy of its own.
+    if current.value not in _ADDRESS_ERRORS and ctypes.get_errno() not in _ADDRESS_ERRORS:
+        return False
+    current.value = 0
+    ctypes.set_errno(0)
+    return True
+
+
+@cache
+def _errno_location() -> Any:
+    libc = ctypes.PyDLL(None)
+    locate = getattr(libc, "__errno_location", None) or getattr(libc, "__error", None)
+    if locate is not None:
+        locate.restype = ctypes.POINTER(ctypes.c_int)
+    return locate
 
 
 @cache

@@ -11,7 +11,6 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
-from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop, exit_code
@@ -125,10 +124,9 @@ class Incarnation(Process):
     def log_text(self, text: str) -> None:
         """Write to the node's log. The output of a dead process is discarded."""
         if not self.dead:
+            self.check_native_error()
             data = text.encode("utf-8", "backslashreplace")
             self.log.write(data)
-            if native_sockets.is_real_error(text) and not self.host.counts["foreign address"]:
-                self.loop.refused.append(native_sockets.refusal(self.name))
             self.log_size += len(data)
             if data.endswith(b"\n"):
                 self.wrote(self.log_size, self.now())
@@ -137,6 +135,7 @@ class Incarnation(Process):
         """Terminate immediately without running any cleanup code. This is idempotent."""
         if self.dead:
             return
+        self.check_native_error()
         self.loop.background.report(self, self.loop.now)
         tasks = (task for task in self.loop.tasks_of(self) if task is not asyncio.current_task())
         self.leftovers.tasks = list(tasks)

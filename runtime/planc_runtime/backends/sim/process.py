@@ -14,6 +14,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Protocol
 
+from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
 
 if TYPE_CHECKING:
@@ -151,6 +152,14 @@ class Process:
             self.busy_until = self.now() + seconds
             self.blocked = True
             self._drain_soon()
+
+    def check_native_error(self) -> None:
+        """Refuse the run if C code of a node has just failed on the real network.
+
+        Call it where a failure is reported, before other calls overwrite the thread's `errno`.
+        """
+        if self.is_node and not self.dead and native_sockets.take_address_error():
+            self.loop.refused.append(native_sockets.refusal(self.name))
 
     def log_text(self, text: str) -> None:
         """Write to the log. Only nodes have one."""

@@ -25,7 +25,7 @@ class RawDatagrams(DatagramTransport):
         self.changes = 0
         self._queue: deque[tuple[bytes, tuple[str, int]]] = deque()
         self._pending = 0
-        if host.denies("foreign address", not host.owns(local[0])):
+        if not host.owns(local[0]):
             raise bind_error(errno.EADDRNOTAVAIL, *local)
         if not host.ports.bind("udp", self.port, self, loop.now):
             raise bind_error(errno.EADDRINUSE, *local)

@@ -226,7 +226,7 @@ class Bindings:
     def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
         """Bind a TCP port, or any free one for 0. Raises OSError as bind() does."""
         process, host = self.process, self.process.host
-        if host.denies("foreign address", not host.owns(address)):
+        if not host.owns(address):
             raise bind_error(errno.EADDRNOTAVAIL, address, port)
         port = port or host.ports.ephemeral("tcp")
         listener = Listener(process, address, port, process.context, SimSocket((address, port)))

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import ctypes
+import errno
 import json
 import os
 import runpy
@@ -233,6 +235,10 @@ def test_an_ipv6_socket_reaches_ipv4_through_mapped_addresses(stage: Any) -> Non
 
 
 C_SOCKET = "import _socket; sock = _socket.socket(); "
+FAILED_BIND = C_SOCKET + "import logging\ntry: sock.bind(here)\nexcept OSError: sock.close(); "
+LIBC_BIND = """import ctypes; libc = ctypes.CDLL(None, use_errno={})
+number, address = libc.socket(2, 1, 0), b"\\2\\0\\0\\0" + socket.inet_aton(node.address) + bytes(8)
+if libc.bind(number, address, 16): libc.close(number); raise RuntimeError("no luck")"""
 
 
 @pytest.mark.parametrize(
@@ -242,6 +248,12 @@ C_SOCKET = "import _socket; sock = _socket.socket(); "
         C_SOCKET + "sock.bind(('127.0.0.1', 0)); loop.add_reader(sock, print)",
         C_SOCKET + "sock.bind(('127.0.0.1', 0)); sock.listen(); sock._accept()",
         C_SOCKET + "sock.bind(here)",
+        C_SOCKET + "await asyncio.to_thread(sock.bind, here)",
+        FAILED_BIND + "print('no luck'); await asyncio.sleep(9)",
+        FAILED_BIND + "logging.basicConfig(format='%(asctime)s'); logging.exception('')",
+        FAILED_BIND + "raise SystemExit(1)",
+        LIBC_BIND.format(False),
+        LIBC_BIND.format(True),
         "import grpc; grpc.insecure_channel(f'unix:{node.data}/socket')",
         "import psycopg; await psycopg.AsyncConnection.connect(host=str(node.data))",
     ],
@@ -251,11 +263,25 @@ def test_a_socket_of_c_code_skips_the_scenario(stage: Any, lines: str) -> None:
 
     async def scenario() -> None:
         await stage.start("n1", program(lines))
+        await asyncio.sleep(1)
         raise stage.world.refused[0]
 
     with pytest.raises(NotSupported) as caught:
         stage.run(scenario)
     assert "--on local" in caught.value.help
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "print('Network is unreachable, Cannot assign requested address')",
+        "import errno; raise OSError(errno.ENETUNREACH, 'Network is unreachable')",
+    ],
+)
+def test_the_words_of_a_network_error_skip_nothing(stage: Any, lines: str) -> None:
+    ctypes.set_errno(errno.ENETUNREACH)  # Nor does an error from before the run.
+
+    assert "Network is unreachable" in output(stage, lines)
 
 
 def test_a_foreign_address_is_an_ordinary_error(stage: Any) -> None:

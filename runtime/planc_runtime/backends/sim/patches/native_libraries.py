@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
-from functools import partial
+import logging
+import traceback
+from functools import partial, wraps
 from typing import Any
 
 from planc_runtime.backends.sim.native_sockets import HELP
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS
+from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _GRPC = ("server", "insecure_channel", "secure_channel")
@@ -38,6 +40,17 @@ def apply(patches: Patches) -> None:
     for module, (library, paths) in _ENTRY_POINTS.items():
         refuse = unsupported_function(f"run {library}", HELP)
         patches.when_imported(module, partial(_guard, patches, paths, refuse))
+    # Formatting a time or a traceback overwrites `errno` before anything reaches the log.
+    for report in (logging.LogRecord, traceback.TracebackException):
+        patches.set(report, "__init__", _after_error_check(vars(report)["__init__"]))
+
+
+def _after_error_check(real: Any) -> Any:
+    def checked(process: Process, /, *args: Any, **keywords: Any) -> None:
+        process.check_native_error()
+        real(*args, **keywords)
+
+    return wraps(real)(per_process(real, checked))
 
 
 def _guard(patches: Patches, paths: tuple[str, ...], refuse: Any, module: Any) -> None:
