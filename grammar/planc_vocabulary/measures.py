@@ -195,12 +195,14 @@ MEASURES: dict[str, MeasureDefinition] = {
             controls=_SUCCESS_CONTROLS, examples=("availability over time >= 99%",),
             snippet="availability over time >= {99%}", better="higher", has_trend=False,
             of_outages=True, variant_of="availability", function="availability_over_time",
+            needs_shared_history=True,
         ),
         MeasureDefinition(
             "downtime", "downtime", "duration",
             "the total length of the outages longer than 0.5 s, for all operations or for one kind",
             controls=_FAILURE_CONTROLS, examples=("downtime < 3s",),
             better="lower", of_outages=True, function="downtime",
+            needs_shared_history=True,
         ),
         MeasureDefinition(
             "recovery", "recovery after each fault", "duration",
@@ -209,6 +211,7 @@ MEASURES: dict[str, MeasureDefinition] = {
             examples=("recovery after each fault < 3s", "recovery after each fault of write < 3s"),
             snippet="recovery after each fault < {3s}",
             better="lower", of_outages=True, function="recovery",
+            needs_shared_history=True,
         ),
         MeasureDefinition(
             "send lag", "send lag", "duration",

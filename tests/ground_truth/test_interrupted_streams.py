@@ -43,3 +43,42 @@ def test_the_verdict_and_its_reason(tmp_path, behaviour, body, verdict, words):
 
     assert found == verdict, reason
     assert words in reason
+
+
+CRASH = "run traffic for 10s { at 2s crash n1 for 1s }\nexpect "
+LIMITS = ("recovery after each fault < 2s", "downtime < 2s", "availability over time > 80%")
+OUTAGES = {
+    "healthy": "passed",
+    "never_resumes": "failed",
+    "resumes_late": "failed",
+    "resumes_and_closes": "failed",
+    "resumes_silently": "failed",
+}
+
+
+@pytest.mark.parametrize("limit", LIMITS)
+@pytest.mark.parametrize(("behaviour", "verdict"), OUTAGES.items())
+def test_an_outage_lasts_until_subscribers_are_served(tmp_path, behaviour, verdict, limit):
+    template = plan("conditional", CLIENT, LOAD, CRASH + limit, declarations=FEED)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "nodes", "body"),
+    [
+        ("never_resumes", 1, f"{CRASH}recovery after each fault of publish < 2s"),
+        ("never_resumes", 1, f"{CRASH}downtime before faults < 100ms"),
+        ("resumes_late", 1, f"{CRASH}recovery after each fault < 6s"),
+        ("healthy", 2, CRASH.replace(" for 1s", "") + "recovery after each fault < 500ms"),
+    ],
+    ids=["another operation", "another window", "within the limit", "a node that stays down"],
+)
+def test_subscribers_add_no_outage_that_they_did_not_have(tmp_path, behaviour, nodes, body):
+    template = plan("conditional", CLIENT, LOAD, body, nodes=nodes, declarations=FEED)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == "passed", reason

@@ -16,6 +16,7 @@ from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.outcome_capture import ending_of
+from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.follow_up import FollowUp
@@ -167,6 +168,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     absent_keys = AbsentKeys(oplog, phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, recorder, callers)
+    default_cluster = DefaultCluster(config, topology, summary.remarks)
     executor = CallExecutor(
         config,
         topology,
@@ -179,7 +181,7 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
         client_factory,
         absent_keys,
         callers,
-        DefaultCluster(config, topology, summary.remarks),
+        default_cluster,
     )
     # A condition can make a call, but the arguments of a call cannot.
     ending = partial(
@@ -222,7 +224,11 @@ def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> 
     )
     baselines = Baselines(config, world, context, recorder, phases)
     sources = SourceReader(fanout, executor, config.added)
-    cross_service_checks = CrossServiceChecks(context, oplog, phases, faults, overload, sources)
+    replicas = ReplicaFinder(topology, context, faults, client_factory, default_cluster)
+    simulator = simulator_version(config.declaration, config.options)
+    cross_service_checks = CrossServiceChecks(
+        context, oplog, phases, faults, overload, sources, replicas, simulator
+    )
     overlap_check = OverlapCheck(oplog, phases)
     evaluator = ExpectationEvaluator(
         context,

@@ -84,9 +84,14 @@ class Conditional(Service):
         await reader.readuntil(b"\r\n\r\n")
         is_early = self.first_request is None or self.elapsed() < 2
         status = 503 if self.has("refuses_streams") and is_early else 200
+        if self.after_restart("never_resumes") or (self.after_restart("resumes_late") and is_early):
+            status = 503
         writer.write(b"HTTP/1.1 %d X\r\ncontent-type: text/event-stream\r\n\r\n" % status)
-        if self.has("closes_streams", "refuses_streams") and is_early:
+        closes = self.has("closes_streams") and is_early
+        if closes or status != 200 or self.after_restart("resumes_and_closes"):
             writer.close()
+        elif self.after_restart("resumes_silently"):
+            await reader.read()
         else:
             self.streams.append(writer)
 

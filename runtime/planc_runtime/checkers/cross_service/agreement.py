@@ -11,7 +11,7 @@ difference that returns therefore keeps its age, and must then stay away for sev
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import product
 from typing import Any, Literal, NamedTuple
@@ -63,8 +63,18 @@ class _Trace:
 class Comparison:
     """The state of the comparison of two calls with fixed arguments."""
 
-    def __init__(self, since: float, within: float, columns: dict[str, None] | None = None) -> None:
-        """`columns` lets the comparisons of `for each` share the fields of the second call."""
+    def __init__(
+        self,
+        since: float,
+        within: float,
+        columns: dict[str, None] | None = None,
+        is_shared: Callable[[str], bool] = lambda _: False,
+    ) -> None:
+        """`columns` lets the comparisons of `for each` share the fields of the second call.
+
+        `is_shared` says whether the second call returns a field whenever its source has it.
+        """
+        self._is_shared = is_shared
         self.state: State = "open"
         self.error = ""
         self.values: tuple[Values, Values] = ({}, {})
@@ -103,6 +113,18 @@ class Comparison:
     def due(self) -> float:
         """The next time at which a read can decide the comparison."""
         return min([self._give_up, *(e.since + self._within for e in self._differences.values())])
+
+    @property
+    def has_relapsed(self) -> bool:
+        """Whether a difference has followed an agreement, other than as the lag of a write."""
+        return any(map(self._is_suspect, self._traces.values()))
+
+    def confirm(self, began: float, ended: float, first: Values, second: Values) -> None:
+        """Record a read after the agreement, which only a difference of a whole bound revokes."""
+        rows = self.rows
+        self.update(began, ended, first, second)
+        if self.state != "differs" and not self.is_intermittent:
+            self.state, self.rows = "agreed", rows
 
     def failed(self, began: float, error: str) -> None:
         """Record that one of the calls returned no value."""
@@ -188,6 +210,7 @@ class Comparison:
             for row in rows:
                 if isinstance(row, Mapping) and any(name in row for name in self.columns):
                     self.ignored.update({name: None for name in row if row[name] is not None})
+        self.columns.update(dict.fromkeys(filter(self._is_shared, self.ignored)))
         self.ignored = {name: None for name in self.ignored if name not in self.columns}
         sides = [{node: self._projected(rows) for node, rows in side.items()} for side in sides]
         for results in sides:
@@ -221,6 +244,11 @@ class Comparison:
         """Reduce rows to the fields of the second call, and a single field to its value."""
         found = [_project(row, self.columns) for row in rows]
         return [] if found == [None] else found
+
+
+def records_in(value: Any) -> list[Mapping[str, Any]]:
+    """Return the rows of a result that have fields."""
+    return [row for row in _rows(value) if isinstance(row, Mapping)]
 
 
 def _rows(value: Any) -> list[Any]:

@@ -49,7 +49,7 @@ def agreement_verdict(
     """Return the verdict.
 
     `keyed` is true if the statement has `for each`, and `required` has the fields that only the
-    first call returned, although the second may have lost them.
+    first call returned, although they may be stale there or lost in the second.
     """
     total = counted(len(subjects), "key")
     if not subjects:
@@ -90,7 +90,7 @@ def agreement_verdict(
         return Verdict(Result.PASSED, measured, data=data)
     quoted = ", ".join(map(show, sorted(required)))
     measured += (
-        "; if the second call must have them, swap the calls; "
+        "; if they must agree, swap the calls; "
         f"if not, exclude them in the first, as in `returns without(json, {quoted})`"
     )
     return Verdict(Result.INCONCLUSIVE, measured, data=data, kind=ResultKind.FIELDS_NOT_COMPARED)

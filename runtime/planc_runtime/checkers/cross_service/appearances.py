@@ -2,7 +2,7 @@
 
 It counts the ids in each snapshot of a query, so its cost is linear in operations and rows. A
 duplicate or a refused operation is a violation in any snapshot. A missing operation is one only in
-the snapshot that began at the deadline.
+a snapshot that began at or after the deadline.
 """
 
 from __future__ import annotations
@@ -101,6 +101,8 @@ class Findings:
     """The number of operations without an id that may have produced one of `other_rows`."""
     complete_at: float | None = None
     """The time by which every required operation had appeared."""
+    has_relapsed: bool = False
+    """True if a snapshot lacked a required operation that an earlier one had."""
 
 
 def check_appearances(
@@ -180,6 +182,9 @@ class _Checker:
         """Find the duplicates and the refused operations. Return the ids of no operation."""
         first_seen = self._first_seen.setdefault(snapshot.node, {})
         last_seen = self._last_seen.setdefault(snapshot.node, {})
+        self._findings.has_relapsed |= any(
+            key in self._required for key in first_seen.keys() - counts.keys()
+        )
         others = set()
         for key, count in counts.items():
             sent = [e for e in self._groups.get(key, ()) if e.operation.invoked <= snapshot.ended]

@@ -25,7 +25,7 @@ from planc_runtime.interfaces.reply_class import ReplyClass
 Span = tuple[float, float]
 _PAUSE = 1.0
 """Seconds between two failed requests within which the service is assumed to have stayed down."""
-_MIN_FAILURES = 5
+MIN_FAILURES = 5
 """Consecutive failures that prove one kind of operation down while other kinds are served."""
 _STARTUP = 2.0
 """Seconds after a heal in which one node may fail while the others serve."""
@@ -192,7 +192,7 @@ class KindService(Service):
             if moment - before > _PAUSE:
                 runs.append([])
             runs[-1].append(moment)
-        certain = [(run[0], run[-1]) for run in runs if len(run) >= _MIN_FAILURES]
+        certain = [(run[0], run[-1]) for run in runs if len(run) >= MIN_FAILURES]
         end = failed[-1] if is_last else until
         return Outage(failed[0], end, since, certain, is_open, self.kind)
 
@@ -235,7 +235,7 @@ def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> 
         ends = (each.end for each in timeline.faults if node in each.targets or not is_target)
         healed = max(inf if end is None else end for end in ends)
         requests = [o for o in whole.operations if o.node == node and o.invoked > healed]
-        is_lasting = len(requests) >= _MIN_FAILURES and requests[-1].invoked > healed + _STARTUP
+        is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + _STARTUP
         if is_lasting and not any(o.served for o in requests):
             return node
     return None

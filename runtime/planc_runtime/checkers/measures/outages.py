@@ -23,6 +23,7 @@ from planc_runtime.checkers.measures.outage_detection import (
 )
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
+from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
@@ -51,18 +52,22 @@ class _Recovery:
 def _recovery_in_window(inputs: MeasureInput) -> Measurement:
     marked, spans = inputs.window.kind is WindowKind.BETWEEN, inputs.spans
     faults = [each for each in inputs.timeline.faults if not marked or spans.contains(each.start)]
-    return recovery(inputs.operations, inputs.timeline, faults)
+    return recovery(inputs.operations, inputs.timeline, faults, stream_outages(inputs))
 
 
 @per_window("downtime", worst=inf)
 def _downtime_in_window(inputs: MeasureInput) -> Measurement:
-    return _if_idle(inputs, "s") or downtime(inputs.operations, inputs.spans, inputs.timeline)
+    return _if_idle(inputs, "s") or downtime(
+        inputs.operations, inputs.spans, inputs.timeline, stream_outages(inputs)
+    )
 
 
 @per_window("availability over time", worst=0.0)
 def _availability_in_window(inputs: MeasureInput) -> Measurement:
     idle = _if_idle(inputs, "ratio")
-    return idle or availability_over_time(inputs.operations, inputs.spans, inputs.timeline)
+    return idle or availability_over_time(
+        inputs.operations, inputs.spans, inputs.timeline, stream_outages(inputs)
+    )
 
 
 def _if_idle(inputs: MeasureInput, unit: str) -> Measurement | None:
@@ -72,17 +77,23 @@ def _if_idle(inputs: MeasureInput, unit: str) -> Measurement | None:
 
 
 def recovery(
-    operations: Sequence[Operation], timeline: Timeline, faults: Sequence[FaultWindow]
+    operations: Sequence[Operation],
+    timeline: Timeline,
+    faults: Sequence[FaultWindow],
+    streams: Sequence[Outage] = (),
 ) -> Measurement:
     """Measure the longest outage that began during each of `faults` or just after it.
 
     The value is that of the worst fault. A leader's crash counts from the crash to the first
-    operation served after it, and a paused follower counts next to nothing.
+    operation served after it, and a paused follower counts next to nothing. `streams` are the
+    outages of subscribers.
     """
     if not faults:
         return no_measurement("s", "no fault was active")
     overall, kinds = services(operations, timeline)
-    found = sorted((_recovery(f, overall, kinds, timeline) for f in faults), key=lambda r: -r.value)
+    found = sorted(
+        (_recovery(f, overall, kinds, streams, timeline) for f in faults), key=lambda r: -r.value
+    )
     if not any(overall.was_due(fault.start, inf) for fault in faults) and not found[0].value:
         return no_measurement("s", found[0].reason, len(faults))
     widest = max(found, key=lambda each: each.bounds.high)
@@ -93,13 +104,18 @@ def recovery(
 
 
 def _recovery(
-    fault: FaultWindow, overall: Service, kinds: Sequence[KindService], timeline: Timeline
+    fault: FaultWindow,
+    overall: Service,
+    kinds: Sequence[KindService],
+    streams: Sequence[Outage],
+    timeline: Timeline,
 ) -> _Recovery:
     name = f"{fault.name} at {seconds(fault.start)} s"
     end = min(timeline.end, inf if fault.end is None else fault.end + timeline.settle)
     load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
     # Shorter gaps between served operations cannot be the longest outage by much.
     outages = list(overall.outages(fault.start, end, overall.longest_gap(fault.start, end) / 2))
+    outages += _from(fault.start, end, streams)
     possible = list(outages)
     expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
     known = max((outage.length for outage in outages), default=0.0)
@@ -115,6 +131,7 @@ def _recovery(
     if all(other.start <= fault.start for other in timeline.faults):
         # A service that came back for a moment and then stayed down has not recovered.
         possible += filter(None, (each.final_outage() for each in (overall, *expected)))
+        possible += (each for each in _from(fault.start, inf, streams) if each.is_open)
     untested = [kind.kind for kind in expected if isinf(kind.first_served_since(fault.start))]
     if ongoing := next((outage for outage in possible if outage.is_open), None):
         reason = f"after {name}, {_not_recovered(ongoing)}"
@@ -130,6 +147,12 @@ def _recovery(
     else:
         return _Recovery(fault, worst, Bounds(low, high), f"after {name}, {_TOO_SPARSE}")
     return _Recovery(fault, worst, Bounds(low, inf), reason)
+
+
+def _from(start: float, end: float, streams: Sequence[Outage]) -> list[Outage]:
+    """Return the outages of subscribers that overlap a span, without their parts before it."""
+    found = ((max(start, e.start), e) for e in streams if e.start <= end and start < e.end)
+    return [replace(e, start=at, earliest=at, certain=[(at, e.end)]) for at, e in found]
 
 
 def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
@@ -156,7 +179,12 @@ def _recovery_line(found: _Recovery) -> str:
     return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {subject}, {span}"
 
 
-def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeline) -> Measurement:
+def downtime(
+    operations: Sequence[Operation],
+    spans: Intervals,
+    timeline: Timeline,
+    streams: Sequence[Outage] = (),
+) -> Measurement:
     """Measure the total length of the outages longer than GRACE, inside the given spans."""
     overall, kinds = services(operations, timeline)
     observed: list[Outage] = []
@@ -169,6 +197,10 @@ def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeli
                 possible.append(inside if end < timeline.end else outage)
                 if not outage.kind or (inside.certain and service.was_served(-inf, outage.start)):
                     observed.append(inside)
+    for start, end in spans.spans:
+        for outage in _from(start, end, streams):
+            observed.append(inside := _clipped(outage, end))
+            possible.append(inside if end < timeline.end else outage)
     total = _total((outage.start, outage.end) for outage in observed)
     low = _total(span for outage in observed for span in outage.certain)
     high = _total((outage.start, outage.end) for outage in possible)
@@ -199,7 +231,10 @@ def _total(spans: Iterable[Span]) -> float:
 
 
 def availability_over_time(
-    operations: Sequence[Operation], spans: Intervals, timeline: Timeline
+    operations: Sequence[Operation],
+    spans: Intervals,
+    timeline: Timeline,
+    streams: Sequence[Outage] = (),
 ) -> Measurement:
     """Measure the fraction of the spans' time that is not downtime.
 
@@ -208,7 +243,7 @@ def availability_over_time(
     """
     if spans.duration <= 0:
         return no_measurement("ratio", "the window has no length", len(operations))
-    down = downtime(operations, spans, timeline)
+    down = downtime(operations, spans, timeline, streams)
     assert down.value is not None
     most, least = (max(0.0, 1 - each / spans.duration) for each in down.interval)
     return replace(

@@ -39,7 +39,15 @@ def _as_seen_inside(
     if window.kind not in (WindowKind.DURING_FAULTS, WindowKind.BETWEEN):
         return chosen, ""
     spans = timeline.intervals(window)
-    return list(as_seen_inside(chosen, spans, stall_threshold(operations))), ""
+    seen = list(as_seen_inside(chosen, spans, stall_threshold(operations)))
+    unserved = sum(not o.served for o in seen)
+    notes = []
+    if late := unserved - sum(not o.served for o in chosen):
+        notes.append(f"counting {plural(late, 'request')} served only after the window as unserved")
+    # Without an error, the operations on the edges cannot change the figure.
+    if unserved and (crossing := len(chosen) - len(seen)):
+        notes.append(f"not counting {plural(crossing, 'request')} served across the window's edge")
+    return seen, ", ".join(notes)
 
 
 @per_part("availability", worst=0.0, sample_filter=_as_seen_inside)

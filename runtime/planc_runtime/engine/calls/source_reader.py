@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -30,6 +30,16 @@ class Unreadable:
     """True if the response said that the key does not exist."""
 
 
+def errors_in(results: Mapping[str, Any]) -> list[str]:
+    """Return why nodes gave no data. An absent key is data."""
+    return [e.reason for e in results.values() if isinstance(e, Unreadable) and not e.absent]
+
+
+def values_in(results: Mapping[str, Any]) -> dict[str, Any]:
+    """Return results that have no errors, with None for an absent key."""
+    return {node: None if isinstance(e, Unreadable) else e for node, e in results.items()}
+
+
 class FailingQuery(NamedTuple):
     step: Step
     reason: str
@@ -47,6 +57,10 @@ class SourceReader:
     answered: set[str] = field(default_factory=set)
     """The queries that have returned data at some time."""
 
+    def untracked(self) -> SourceReader:
+        """Return a reader for calls that a healthy service may refuse."""
+        return replace(self, failing={}, answered=set())
+
     async def read(self, step: Step) -> dict[str, Any]:
         """Return the value, or `Unreadable`, for each node that a step names."""
         try:
@@ -54,8 +68,8 @@ class SourceReader:
         except (StepFailed, Inconclusive, Missing) as error:
             return {"": Unreadable(error.message)}
         query = f"{step.describe()} on {describe(step.options.get('on'))}"
-        if errors := [e for e in found.values() if isinstance(e, Unreadable) and not e.absent]:
-            self.failing[query] = FailingQuery(step, errors[0].reason)
+        if errors := errors_in(found):
+            self.failing[query] = FailingQuery(step, errors[0])
         else:
             self.failing.pop(query, None)
             self.answered.add(query)

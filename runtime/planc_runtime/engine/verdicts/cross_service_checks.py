@@ -9,17 +9,24 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.agreement import Comparison
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
-from planc_runtime.checkers.cross_service.appearances import Request, Rule, Snapshot
+from planc_runtime.checkers.cross_service.appearances import (
+    Request,
+    Rule,
+    Snapshot,
+    check_appearances,
+)
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable
+from planc_runtime.engine.calls.replica_finder import ReplicaFinder
+from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, errors_in, values_in
 from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -28,15 +35,18 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.engine.verdicts.cross_service_confirmation import Confirmation, Results
+from planc_runtime.engine.verdicts.cross_service_replicas import with_replicas
 from planc_runtime.engine.verdicts.cross_service_values import (
     bind,
     ids_in,
     is_acknowledged,
+    joined_rows,
     names_of,
     uses_variables,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
-from planc_runtime.engine.verdicts.selected_fields import selects_fields, supplied_fields
+from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, selects_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -53,6 +63,7 @@ from planc_runtime.plan.value_formatting import show
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 _POLLS = 10
 """The number of the longest pauses that fit into the bound."""
@@ -79,6 +90,14 @@ class CrossServiceChecks:
     faults: ActiveFaults
     overload: OverloadMonitor
     reader: SourceReader
+    replicas: ReplicaFinder
+    simulator: int | None
+    sends_repeats: bool = True
+
+    @property
+    def _may_add_reads(self) -> bool:
+        """Further requests would change the histories of earlier simulators."""
+        return self.simulator is None or self.simulator >= STRESS_RUNS
 
     async def check_now(self, wanted: Appears | Agrees) -> Verdict:
         """Check the present state, however long it takes to read."""
@@ -91,15 +110,30 @@ class CrossServiceChecks:
         if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
             reason = "the operations of a workload with `processes` are known only after its run"
             verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
-        elif isinstance(wanted, Appears):
-            verdict = await self._appears(wanted, since, within, is_timed)
         else:
-            verdict = await self._agrees(wanted, since, within, is_timed)
+            verdict = await self._on_all_nodes(wanted, since, within, is_timed)
         excused = self.unless_overloaded(verdict, since)
         is_excused = excused.result is not verdict.result
         if is_excused and is_timed and self.faults.at_steps():
             return verdict if await self._stays_violated(wanted, since, within) else excused
         return excused
+
+    async def _on_all_nodes(
+        self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
+    ) -> Verdict:
+        async def check(variant: Appears | Agrees, reader: SourceReader) -> Verdict:
+            checks = replace(self, reader=reader, sends_repeats=variant is wanted)
+            if isinstance(variant, Appears):
+                return await checks._appears(variant, since, within, is_timed)
+            return await checks._agrees(variant, since, within, is_timed)
+
+        if self._may_add_reads:
+            return await with_replicas(wanted, check, self.reader, self.replicas)
+        return await check(wanted, self.reader)
+
+    def _confirmation(self, within: float) -> Confirmation:
+        is_under_load = self.phases.load_since is not None
+        return Confirmation(self.reader.untracked(), self.context.now, within, is_under_load)
 
     async def _stays_violated(self, wanted: Appears | Agrees, since: float, within: float) -> bool:
         """Give a busy host the time that it has lost, so that a finding replays there too."""
@@ -151,9 +185,9 @@ class CrossServiceChecks:
 
         async def poll() -> None:
             nonlocal error
-            error = await self._poll(wanted, snapshots, since + within, within)
+            error = await self._poll(wanted, snapshots, rule)
 
-        if repeats := self._to_repeat(wanted):
+        if self.sends_repeats and (repeats := self._to_repeat(wanted)):
             repeating = self._repeat(wanted, repeats, snapshots, since + within * _REPEAT_SHARE)
             await run_concurrently([poll(), repeating])
         else:
@@ -213,42 +247,53 @@ class CrossServiceChecks:
             return ids
         return [each for each in ids if not self.oplog.is_earlier_value(each)]
 
-    async def _poll(
-        self, wanted: Appears, snapshots: list[Snapshot], deadline: float, within: float
-    ) -> str:
+    async def _poll(self, wanted: Appears, snapshots: list[Snapshot], rule: Rule) -> str:
         """Add snapshots until one poll at the deadline succeeds, and return the last error."""
+        within, deadline = rule.within, rule.since + rule.within
         latest: dict[str, list[Any]] = {}
         known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
         are_records = isinstance(next((each for each in known if each is not None), None), Mapping)
-        attempts, is_due, pauses = 0, False, _pauses(within)
-        while True:
-            began = self.context.now()
-            is_due = is_due or began >= deadline
-            results = await self._rows(wanted)
-            ended = self.context.now()
+
+        def record(began: float, results: list[Results], is_due: bool) -> list[str]:
+            rows = joined_rows(results) if _is_lookup(wanted) else results[0]
             found = {
                 node: self._of_this_run(ids_in(value, wanted.id, are_records=are_records))
-                for node, value in results.items()
+                for node, value in rows.items()
             }
             errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]
+            ended, final = self.context.now(), is_due and not errors
             for node, ids in found.items():
                 if not isinstance(ids, Unreadable):
                     if ids != latest.get(node):
                         latest[node] = ids
-                    final = is_due and not errors
                     snapshots.append(Snapshot(began, ended, latest[node], node, final))
+            return errors
+
+        attempts, is_due, pauses = 0, False, _pauses(within)
+        while True:
+            began = self.context.now()
+            is_due = is_due or began >= deadline
+            reads = await self._read_query(wanted)
+            errors = record(began, [results for _, results in reads], is_due)
             attempts += is_due
             if is_due and (not errors or attempts >= _ATTEMPTS):
-                return "; ".join(errors)
+                break
             pause, left = next(pauses), deadline - self.context.now()
             await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
             is_due = is_due or left <= pause
+        if within and self._may_add_reads and not errors:
+            requests = [self._request(wanted, e) for e in self._operations(wanted.operations)]
+            if not (findings := check_appearances(requests, snapshots, rule)).violations:
+                polls = self._confirmation(within).polls(reads, has_relapsed=findings.has_relapsed)
+                async for began, results in polls:
+                    record(began, results, True)
+        return "; ".join(errors)
 
-    async def _rows(self, wanted: Appears) -> dict[str, Any]:
-        """Return the query's result by node. A lookup is made once for each operation."""
+    async def _read_query(self, wanted: Appears) -> list[tuple[Step, Results]]:
+        """Return the query's calls with their results. A lookup has one for each operation."""
         selection = wanted.operations
-        if not uses_variables(wanted.query, (RESULT, *selection.parameters)):
-            return await self.reader.read(wanted.query)
+        if not _is_lookup(wanted):
+            return [(wanted.query, await self.reader.read(wanted.query))]
         steps: dict[Hashable, Step] = {}
         for operation in self._operations(selection):
             names, used = names_of(operation, selection), list[Any]()
@@ -256,27 +301,23 @@ class CrossServiceChecks:
                 step = bind(wanted.query, names, self.context.scope(names=names), used)
             except Missing as missing:
                 if is_acknowledged(operation, selection.client):
-                    return {"": Unreadable(f"its arguments are not known: {missing.message}")}
+                    reason = f"its arguments are not known: {missing.message}"
+                    return [(wanted.query, {"": Unreadable(reason)})]
             else:
                 steps[canonical(used)] = step
-        rows: dict[str, Any] = {}
-        queue = iter(steps.values())
-        await run_concurrently(self._look_up(queue, rows) for _ in range(_CONCURRENCY))
-        return rows
+        reads: list[tuple[Step, Results]] = []
+        queue, has_failed = iter(steps.values()), False
 
-    async def _look_up(self, queue: Iterator[Step], rows: dict[str, Any]) -> None:
-        """Add the rows of each call to `rows`, until a call fails."""
-        for step in queue:
-            results = await self.reader.read(step)
-            for name, value in results.items():
-                # A target such as `any 1 of api` is another node in each call.
-                node = name if len(results) > 1 else ""
-                if isinstance(found := rows.setdefault(node, []), Unreadable):
+        async def look_up() -> None:
+            nonlocal has_failed
+            for step in queue:
+                reads.append((step, results := await self.reader.read(step)))
+                if has_failed:
                     return
-                if isinstance(value, Unreadable) and not value.absent:
-                    rows[node] = value
-                elif value is not None and not isinstance(value, Unreadable):
-                    found += value if isinstance(value, list | tuple) else [value]
+                has_failed = bool(errors_in(results))
+
+        await run_concurrently(look_up() for _ in range(_CONCURRENCY))
+        return reads
 
     def _request(self, wanted: Appears, operation: Operation) -> Request:
         scope = self.context.scope(names=names_of(operation, wanted.operations))
@@ -305,15 +346,15 @@ class CrossServiceChecks:
                 operation,
             )
         columns: dict[str, None] = {}
-        pending = [
-            (
-                first,
-                second,
-                Subject(_names(first, second), Comparison(since, within, columns), last),
+        fields = FieldEvidence(partial(sent_operations, self.oplog, self.phases))
+        pending = []
+        for first, second, last in calls.values():
+            comparison = Comparison(
+                since, within, columns, partial(fields.is_shared, first, second)
             )
-            for first, second, last in calls.values()
-        ]
+            pending.append((first, second, Subject(_names(first, second), comparison, last)))
         subjects = [subject for _, _, subject in pending]
+        compared = [(first, second, subject.comparison) for first, second, subject in pending]
         pauses = _pauses(within)
         while pending:
             every = len(subjects) <= _FEW_KEYS or self.context.now() >= since + within
@@ -327,27 +368,24 @@ class CrossServiceChecks:
         for each in subjects:
             if not is_timed and each.comparison.state == "late":
                 each.comparison.state = "agreed"
+        if within and self._may_add_reads and all(e.comparison.state == "agreed" for e in subjects):
+            await self._confirmation(within).compare(compared)
         keyed = wanted.each is not None
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
         required = left_out.intersection(columns)
         if left_out and not selects_fields(wanted.second, columns, left_out):
-            required |= supplied_fields(left_out, sent_operations(self.oplog, self.phases))
+            required |= fields.data_fields(left_out, [each.comparison for each in subjects])
         return agreement_verdict(subjects, within, self._faults(), keyed=keyed, required=required)
 
     async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
         for first, second, subject in queue:
             began = self.context.now()
             sides = [await self.reader.read(first), await self.reader.read(second)]
-            failed = [e for side in sides for e in side.values() if isinstance(e, Unreadable)]
-            if errors := [each.reason for each in failed if not each.absent]:
+            if errors := [reason for side in sides for reason in errors_in(side)]:
                 subject.comparison.failed(began, errors[0])
-                continue
-            values = (
-                {node: None if isinstance(e, Unreadable) else e for node, e in side.items()}
-                for side in sides
-            )
-            subject.comparison.update(began, self.context.now(), *values)
+            else:
+                subject.comparison.update(began, self.context.now(), *map(values_in, sides))
 
     def _bindings(self, wanted: Agrees) -> Iterator[tuple[Mapping[str, Any], Operation | None]]:
         """Yield the variables of each comparison, with the operation that they come from."""
@@ -406,6 +444,10 @@ class CrossServiceChecks:
             for each in records
             if each.hold is not InjectionStatus.SKIPPED
         ]
+
+
+def _is_lookup(wanted: Appears) -> bool:
+    return uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
 
 
 def _pauses(within: float) -> Iterator[float]:

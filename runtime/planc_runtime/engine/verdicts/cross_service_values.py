@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -32,6 +32,22 @@ def names_of(operation: Operation, selection: Operations) -> dict[str, Any]:
     """Return the variables of an operation. One without a result has no variable for it."""
     names = dict(zip(selection.parameters, operation.args, strict=False))
     return names if operation.value is None else {RESULT: operation.value, **names}
+
+
+def joined_rows(lookups: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
+    """Return the rows of all lookups by node, or `Unreadable` for a node on which one failed."""
+    rows: dict[str, Any] = {}
+    for results in lookups:
+        for name, value in results.items():
+            # A target such as `any 1 of api` is another node in each call.
+            node = name if len(results) > 1 else ""
+            if isinstance(found := rows.setdefault(node, []), Unreadable):
+                continue
+            if isinstance(value, Unreadable) and not value.absent:
+                rows[node] = value
+            elif value is not None and not isinstance(value, Unreadable):
+                found += value if isinstance(value, list | tuple) else [value]
+    return rows
 
 
 def ids_in(result: Any, identity: Any, *, are_records: bool) -> list[Any] | Unreadable:

@@ -1,22 +1,26 @@
 """Tests of whether the second source of `agrees with` may lack a field of the first.
 
-A source that lacks a field looks the same whether it has lost the field or never had it. Only the
-plan can tell: `select id, amount` leaves the other columns out on purpose, and a field that no
-request has supplied, such as a link, is made by the first source.
+A field that only the first source has may be stale there, lost in the second, or never meant to be
+in the second. `select id, amount` leaves the other columns out on purpose, and a field of every row
+that no request has supplied, such as a link, is made by the first source.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Any
 
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.cross_service.agreement import Comparison, records_in
+from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.clients.sent_operations import only_reads
 from planc_runtime.history.operation import Operation
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Call, Items, Record, Text
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.requests import Command, Http, Line, ProtocolRequest, Query, Redis
 
 _ALL_COLUMNS = re.compile(r"(select|distinct|returning|[,.])\s*\*", re.IGNORECASE)
@@ -38,20 +42,60 @@ def selects_fields(step: Step, returned: Collection[str], missing: Collection[st
     )
 
 
-def supplied_fields(fields: Iterable[str], sent: Iterable[tuple[Client, Operation]]) -> set[str]:
-    """Return the fields that requests have supplied. Without such requests, any field is data."""
-    samples = {(client, o.f): o.args for client, o in sent}
-    parts = [
-        (client.operations[name].parameters, client.operations[name].action, _keys(arguments))
-        for (client, name), arguments in samples.items()
-        if not only_reads(client, name)
-    ]
-    words = {_plain(word) for text in _literals(parts) for word in re.findall(r"\w+", text)}
-    return {name for name in fields if not parts or _plain(name) in words}
+class FieldEvidence:
+    """What the operations of a scenario show about the fields of its records."""
+
+    def __init__(self, sent: Callable[[], Iterable[tuple[Client, Operation]]]) -> None:
+        self._sent = sent
+
+    def is_shared(self, first: Step, second: Step, name: str) -> bool:
+        """Return whether the second call would return a field if its source had it."""
+        if (call := _identity(second)) is None:
+            return False
+        if call == _identity(first):
+            return _plain(name) in (self._supplied or ())
+        return name in self._returned.get(call, ())
+
+    def data_fields(self, fields: Iterable[str], comparisons: Sequence[Comparison]) -> set[str]:
+        """Return the fields that may be stored data. Without a known write, any field may be."""
+        values = (value for each in comparisons for value in each.values[0].values())
+        rows = [row for value in values for row in records_in(value)]
+        return {
+            name
+            for name in fields
+            if self._supplied is None
+            or _plain(name) in self._supplied
+            or 0 < sum(name in row for row in rows) < len(rows)
+        }
+
+    @cached_property
+    def _supplied(self) -> set[str] | None:
+        """The names in all writes, since the one that removes a field need not mention it."""
+        arguments: dict[tuple[Client, str], list[Any]] = {}
+        for client, each in self._sent():
+            arguments.setdefault((client, each.f), []).extend(map(as_record, each.args))
+        writes = {key: values for key, values in arguments.items() if not only_reads(*key)}
+        declared = [client.operations[name] for client, name in writes]
+        texts = _literals([(each.parameters, each.action) for each in declared])
+        words = [word for text in texts for word in re.findall(r"\w+", text)]
+        return set(map(_plain, (*words, *_literals(list(writes.values()))))) if writes else None
+
+    @cached_property
+    def _returned(self) -> dict[Hashable, set[str]]:
+        found: dict[Hashable, set[str]] = {}
+        for client, each in self._sent():
+            for row in records_in(each.value) if each.succeeded else ():
+                found.setdefault((client, each.f, canonical(list(each.args))), set()).update(row)
+        return found
 
 
-def _keys(arguments: Iterable[Any]) -> list[str]:
-    return [str(key) for each in arguments if isinstance(each, Mapping) for key in each]
+def _identity(step: Step) -> Hashable:
+    """Return the client, operation and arguments of a call, or None if they are not constant."""
+    if step.kind != "call":
+        return None
+    client, name, *arguments = step.arguments
+    values = [each.known if isinstance(each, NamedValue) else each for each in arguments]
+    return None if any(isinstance(e, Expr) for e in values) else (client, name, canonical(values))
 
 
 def _plain(name: str) -> str:

@@ -261,3 +261,9 @@ def test_a_rare_kind_that_failed_in_the_outage_does_not_lengthen_it(error: str) 
 def test_requests_that_cross_the_edge_of_a_window_do_not_count_against_it() -> None:
     found = measured("availability", load(), (3.001, 6.001), window=DURING)
     assert found.interval == (1, 1)
+
+
+def test_a_request_that_was_served_after_its_window_is_reported_as_such() -> None:
+    found = measured("availability", load((4, 7), mode="blocks"), (3.001, 6.001), window=DURING)
+    assert "served only after the window" in found.note
+    assert "served across the window's edge" in found.note

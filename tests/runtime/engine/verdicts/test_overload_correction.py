@@ -56,10 +56,13 @@ await s.expect({})
 def test_only_failures_that_overload_may_explain_are_inconclusive(
     play: Any, request: pytest.FixtureRequest, expected: str, alone: str, under_overload: str
 ) -> None:
-    assert play(ASKED.format(expected)).expectations[-1].result.value == alone
+    recorded = play(ASKED.format(expected)).expectations[-1]
+    assert recorded.result.value == alone
     request.getfixturevalue("overloaded")
     found = play(ASKED.format(expected)).expectations[-1]
     assert found.result.value == under_overload, found.measured
+    assert recorded.measured in found.measured
+    assert found.data == recorded.data
     if under_overload == "inconclusive":
         assert found.measured.startswith("inconclusive: ")
         assert "planc itself was overloaded for 100% of that time" in found.measured
