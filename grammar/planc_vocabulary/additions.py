@@ -16,6 +16,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_FINAL_READS_OF_EACH_NODE,
 )
 from planc_vocabulary.scenario_facts import Facts, Feature
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 
 class Added(StrEnum):
@@ -30,7 +31,6 @@ class Added(StrEnum):
     RESTART_PROBE = "restart probe"
     RECOVERY_PROBE = "recovery probe"
     BACKLOG_PROBE = "backlog probe"
-    SHED_STEP = "repeated step"
     INITIAL_READ = "initial read"
     LOGIN = "login"
     RESENT = "resent request"
@@ -50,7 +50,6 @@ class Setup:
     has_metrics: bool
     may_be_shared: bool
     """Whether it can run on a system that holds the data of earlier runs."""
-    has_stress_run: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +67,7 @@ def _reads_survivors(facts: Facts) -> bool:
 
 def _reads_back(facts: Facts, setup: Setup) -> bool:
     needed = bool(facts.properties & (NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE))
+    needed |= bool(facts.properties & SESSION_PROPERTIES and facts.faults & HEALED_BY_START)
     is_wanted = needed or Feature.DURABILITY in facts.features or _reads_survivors(facts)
     return is_wanted and "read" in setup.verbs
 
@@ -112,18 +112,14 @@ ADDITIONS = (
     ),
     Addition(
         Added.RECOVERY_PROBE,
-        "repeats of the operations that have not worked since the faults, until they do",
+        "repeats of the operations that have not worked since the faults, and the remaining reads "
+        "of the flows that a fault has stopped",
         lambda f, _: bool(f.workloads and f.faults),
     ),
     Addition(
         Added.BACKLOG_PROBE,
         "a few operations after an overloaded trial of `find largest`, until they are served",
         lambda f, _: Feature.FIND_LARGEST in f.features,
-    ),
-    Addition(
-        Added.SHED_STEP,
-        "steps that the stress run repeats because the service shed them",
-        lambda _, s: s.has_stress_run,
     ),
     Addition(
         Added.INITIAL_READ,

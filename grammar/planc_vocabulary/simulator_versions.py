@@ -27,3 +27,8 @@ def version_for(named: int | None, *, pinned: bool) -> int:
     if named is not None:
         return named
     return FIRST if pinned else CURRENT
+
+
+def heals_by_node(version: int | None) -> bool:
+    """Return whether a fault can end on only some of its nodes. None is a real backend."""
+    return version is None or version >= STRESS_RUNS

@@ -114,5 +114,4 @@ def _setup(plan: m.Plan, scenario: m.Scenario, facts: Facts, runs: tuple[Run, ..
         has_status=any(each.status for each in services),
         has_metrics=fetches or METRIC in facts.measures or any(e.metrics for e in services),
         may_be_shared=any(isinstance(e, m.Cluster) and (e.addresses or e.pods) for e in clusters),
-        has_stress_run=Run.STRESS in runs,
     )

@@ -16,8 +16,10 @@ from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.outcome_capture import ending_of
+from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.follow_up import FollowUp
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
@@ -44,6 +46,7 @@ from planc_runtime.engine.probes.hook_runner import HookRunner
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_initializer import ClusterStarter
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
@@ -86,6 +89,8 @@ from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
+from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
+from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.meetings import Meetings
@@ -101,7 +106,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.simulator_versions import STRESS_RUNS
+from planc_vocabulary.simulator_versions import STRESS_RUNS, heals_by_node
 
 
 def assemble(
@@ -112,7 +117,8 @@ def assemble(
     summary.added = config.added
     recorder = Recorder(config, summary, events, notes)
     topology = Topology(world)
-    faults = ActiveFaults(topology, config.line, recorder.emit)
+    version = simulator_version(config.declaration, config.options)
+    faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(version))
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)
@@ -165,6 +171,7 @@ def assemble(
     absent_keys = AbsentKeys(oplog, phases)
     callers = CallerHosts(topology, context, faults)
     fanout = Fanout(topology, context, recorder, callers)
+    default_cluster = DefaultCluster(config, topology, summary.remarks)
     executor = CallExecutor(
         config,
         topology,
@@ -177,7 +184,7 @@ def assemble(
         client_factory,
         absent_keys,
         callers,
-        DefaultCluster(config, topology, summary.remarks),
+        default_cluster,
     )
     # A condition can make a call, but the arguments of a call cannot.
     ending = partial(
@@ -221,7 +228,11 @@ def assemble(
     )
     baselines = Baselines(config, world, context, recorder, phases)
     sources = SourceReader(fanout, executor, config.added)
-    cross_service_checks = CrossServiceChecks(context, oplog, phases, faults, overload, sources)
+    replicas = ReplicaFinder(topology, context, faults, client_factory, default_cluster)
+    simulator = simulator_version(config.declaration, config.options)
+    cross_service_checks = CrossServiceChecks(
+        context, oplog, phases, faults, overload, sources, replicas, simulator
+    )
     overlap_check = OverlapCheck(oplog, phases)
     evaluator = ExpectationEvaluator(
         context,
@@ -393,6 +404,7 @@ def assemble(
         searches,
         aborts,
     )
+    follow_up = FollowUp(config, topology, recorder, phases, faults, overload, client_factory)
     return Lifecycle(
         config,
         topology,
@@ -413,6 +425,8 @@ def assemble(
         aborts,
         missed_deadlines,
         recovery,
+        LastingErrors(recorder, oplog, phases, faults, follow_up),
+        InterruptedFlows(recorder, oplog, phases, faults, follow_up),
         Reach(
             config,
             summary,

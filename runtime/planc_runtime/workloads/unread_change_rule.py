@@ -28,8 +28,14 @@ class UnreadChanges(Rule):
     held key goes to another key during a fault, and becomes a read after it.
     """
 
-    def __init__(self, faults: FaultReader, substitute: Substitute | None) -> None:
-        """Without `substitute`, no change becomes a read. `recovery` waits for each kind."""
+    def __init__(
+        self, faults: FaultReader, substitute: Substitute | None, *, keeps_unread: bool = False
+    ) -> None:
+        """Without `substitute`, no change becomes a read.
+
+        With `keeps_unread`, a key that no node has answered for stays held when the fault ends.
+        """
+        self._keeps_unread = keeps_unread
         self._faults, self._substitute, self._seen = faults, substitute, faults()
         self._changed: dict[Hashable, None] = {}
         """The keys that changed last, oldest first."""
@@ -78,7 +84,9 @@ class UnreadChanges(Rule):
         has_ended = state.ended > self._seen.ended
         if (has_ended or state.begun > self._seen.begun) and self._changed:
             self._open_key, *held = sorted(self._changed, key=lambda key: key in self._held)
-            self._held = {key: [] for key in reversed(held)}
+            if self._keeps_unread:
+                held += [k for k, nodes in self._held.items() if not nodes and k != self._open_key]
+            self._held = {key: [] for key in reversed(held[-2 * _MOST_HELD :])}
             self._asks_all = has_ended
             self._readers.clear()
         self._seen = state

@@ -15,6 +15,8 @@ from random import Random
 from planc_runtime.workloads.operation_rules import GeneratedOperation
 
 _MOST_INTERRUPTED = 8
+_UNFINISHED = 0.7
+"""The part of its usual duration in which an operation seldom ends."""
 _SHORTEST_DELAY = 0.001
 LONGEST_LEAD = 4.0
 """The usual durations before a fault at which its clump may begin."""
@@ -33,9 +35,10 @@ class Wanted(Enum):
 
 
 _LETTERS = {"?": Wanted.ANY, "s": Wanted.SAME, "r": Wanted.READ, "c": Wanted.CHANGE}
-_SHAPES = ("c", "c", "cs", "cs r", "csss", "c???", "crrr", "rc r", "c rs r", "c rs r", "c s r r r")
+CHANGES = ("c", "cs", "csss", "csss", "c???")
 """Each letter is an operation. Those of a word overlap, and the next word follows their answer."""
-_SHAPES_OF_READS = ("r", "r", "r", "?", "rrr")
+MIXED = ("c", "cs r", "csss", "c???", "crrr", "crrr r", "rc r", *["c rs r"] * 3, "c s r r r")
+READS = ("r", "r", "r", "?", "rrr")
 """These come while the changes are ahead of the mix."""
 
 
@@ -66,13 +69,13 @@ class Slot:
     meets_fault: bool = False
 
 
-def draw_clump(rng: Random, *, with_changes: bool) -> list[Slot]:
+def draw_clump(rng: Random, shapes: tuple[str, ...]) -> list[Slot]:
     """Return the slots of the next clump, in order."""
-    words = rng.choice(_SHAPES if with_changes else _SHAPES_OF_READS).split()
+    words = rng.choice(shapes).split()
     is_serial = len(words) > 1 and all(len(word) == 1 for word in words)
     clump = Clump(resumes_key=rng.random() < 0.2, few_clients=is_serial or rng.random() < 0.25)
-    shares_key = len(words) > 2 or rng.random() < (0.75 if with_changes else 0.3)
-    spread = rng.choice((0.0, 0.0, 0.3, 0.6, 1.0))
+    shares_key = len(words) > 2 or rng.random() < (0.3 if shapes is READS else 0.8)
+    spread = rng.choice((0.0, 0.3, 0.6, 0.9) if "r" in "".join(words) else (0.0, 0.0, 0.1, 0.6))
     return [
         Slot(clump, _LETTERS[letter], shares_key, spread * rng.random(), awaits=place == 0)
         for word in words
@@ -93,10 +96,11 @@ def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool) -> list[Slo
         if place % 4 == 3:
             slots.append(Slot(clump, Wanted.READ, shares_key=True, offset=rng.uniform(0.2, 0.5)))
         else:
-            slots.append(change(offset=next(stages), meets_fault=True))
+            stage = next(stages)
+            slots.append(change(offset=stage, meets_fault=stage < _UNFINISHED))
         if place % 2 == 0 and not interrupts:
             slots.append(change(delay=_SHORTEST_DELAY * 3 ** (place / 2 + rng.random())))
-        if place % 2 == 0:
+        if place in (0, 2, 3, 5):
             slots.append(change(offset=LONGEST_LEAD ** (next(leads) ** 2)))
     return slots
 

@@ -115,7 +115,7 @@ class Gatherer:
         # Clients without pauses overlap anyway, and each clump lowers their throughput.
         if self._spec.rate is None and not self._spec.think and self._rng.random() < 0.8:
             return [Slot(Clump())]
-        return draw_clump(self._rng, with_changes=self._generator.has_spare_changes)
+        return draw_clump(self._rng, self._generator.shapes)
 
     def _save_for_fault(
         self, due: float, now: float, coming: Disturbance | None, interval: float

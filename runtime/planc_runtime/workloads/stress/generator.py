@@ -25,7 +25,7 @@ from planc_runtime.workloads.operation_rules import (
 )
 from planc_runtime.workloads.session_read_rule import SessionReads
 from planc_runtime.workloads.spec import IN_TURN
-from planc_runtime.workloads.stress.clumps import Slot, Wanted
+from planc_runtime.workloads.stress.clumps import CHANGES, MIXED, READS, Slot, Wanted
 from planc_runtime.workloads.unread_change_rule import UnreadChanges
 from planc_vocabulary import load_rules
 
@@ -45,8 +45,11 @@ class ClumpGenerator(OperationGenerator):
         return [e for e in self._kinds if self._spec.mix[e.name] and e not in self._reading]
 
     @property
-    def has_spare_changes(self) -> bool:
-        return bool(self._changing) and not self._mix.is_ahead(self._changing)
+    def shapes(self) -> tuple[str, ...]:
+        """The shapes that the mix can fill now."""
+        if not self._reading:
+            return CHANGES
+        return MIXED if self._changing and not self._mix.is_ahead(self._changing) else READS
 
     @property
     def may_share(self) -> bool:
@@ -120,7 +123,7 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.SESSION_READS in moving:
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
-            yield UnreadChanges(faults, self._substitute)
+            yield UnreadChanges(faults, self._substitute, keeps_unread=True)
         if load_rules.LATE_WRITES in moving and is_register:
             yield LateWrites(clock, reads_again=True)
         if load_rules.FROZEN_KEYS in moving:
