@@ -32,3 +32,16 @@ def test_an_edit_of_the_setting(
     old: tuple[str, str], new: tuple[str, str], found: set[Verdict], tmp_path: Path
 ) -> None:
     assert verdicts(tmp_path, plan(*old), plan(*new)) == found
+
+
+def test_an_added_search_is_not_stronger_because_it_ends_the_stress_run(tmp_path: Path) -> None:
+    base = (
+        PLAN + '\nscenario "searched" {\n  run LOAD for 5s\n  expect history is linearizable\n%s}\n'
+    )
+    search = (
+        "for r in [5/s, 9/s] find largest {\nrun LOAD for 1s at r\nexpect max latency < 1s\n}\n"
+    )
+    load = re.findall(r"workload (\w+)", PLAN)[0]
+    old, new = ((base.replace("%s", each)).replace("LOAD", load) for each in ("", search))
+
+    assert verdicts(tmp_path, old, new) == {Verdict.DIFFERENT}

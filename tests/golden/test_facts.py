@@ -87,7 +87,7 @@ def test_names_and_marks_are_not_facts(tmp_path: Path) -> None:
         ("run off for 1s", True, False),
     ],
 )
-def test_checks_are_told_from_measures(
+def test_checks_and_measures_are_separate_facts(
     tmp_path: Path, statement: str, is_check: bool, is_measure: bool
 ) -> None:
     facts = compiled(tmp_path, LOAD + statement).facts

@@ -108,6 +108,8 @@ def of_statements(statements: object) -> Caveat:
         found.append(more_faults)
     if any(isinstance(each, m.Run) for each in parts):
         found += [other_load, longer_load]
+    if any(isinstance(each, m.For) and each.largest for each in parts):
+        found.append(always("a scenario with `find largest` gets no stress run"))
     waiting = (each for each in parts if isinstance(each, m.Eventually | m.WaitUntil | m.Stays))
     return either(*found, *map(later_steps, waiting))
 
