@@ -103,7 +103,7 @@ def test_a_load_that_only_fills_the_store_is_not_expected_to_recover(project):
 def test_a_node_that_never_serves_again_prevents_a_pass(project):
     body = "run traffic for 4s { at 1s crash n2 for 200ms }"
     template = plan("register", REGISTER + "route each", LOAD, body, nodes=3)
-    assert verdicts(project, template, RECOVERY, "healthy", "errors") == ["passed", "inconclusive"]
+    assert verdicts(project, template, RECOVERY, "healthy", "errors") == ["passed", "failed"]
 
 
 def test_a_metric_that_is_infinite_or_no_longer_read_has_not_stayed_constant(project):
