@@ -2,9 +2,6 @@
 
 import pytest
 
-from planc_runtime.engine.verdicts import cross_service_checks
-from planc_vocabulary.simulator_versions import CURRENT
-
 from .families.plans import plan
 from .runner import verdict_and_reason
 
@@ -27,8 +24,7 @@ COPY = "copy(n1.ip)"
 
 
 @pytest.fixture
-def run(tmp_path, monkeypatch):
-    monkeypatch.setattr(cross_service_checks, "STRESS_RUNS", CURRENT)
+def run(tmp_path):
 
     def run(behaviour, body, nodes=1, setting=""):
         template = plan("copies", f"{CLIENT}\n{setting}", "mix place 100%", body, nodes=nodes)
