@@ -279,3 +279,6 @@ PERCENTILE_LOOKAHEAD = rf"(?=[ \t]+(?:{'|'.join(PERCENTILE_KEYWORDS)})\b)"
 
 LIVE_MEASURES = ("latency", "throughput", "goodput", "error rate", "availability", METRIC)
 """The measures that have a value over a few seconds, so that `abort when` can watch them."""
+
+ERROR_MEASURES = frozenset({"availability", "availability over time", "error rate"})
+"""The measures by which a scenario states how many operations may end with an error."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.scenario_facts import Facts, Feature
 
 _ABRUPT = frozenset({"crash", "lose_unsynced"})
@@ -23,6 +24,8 @@ def runs_for(facts: Facts, *, stress: bool) -> tuple[Run, ...]:
     A declared run also follows a stress run that could not decide an expectation.
     """
     has_invariants = Feature.CHECK in facts.features or not _ABRUPT.isdisjoint(facts.faults)
+    # Without a fault, a limit on errors asks whether the load itself can hang or kill a node.
+    has_invariants |= not facts.faults and not ERROR_MEASURES.isdisjoint(facts.measures)
     # The loads of `find largest` depend on its measures.
     has_fixed_load = bool(facts.workloads) and Feature.FIND_LARGEST not in facts.features
     if not (stress and has_invariants and has_fixed_load):

@@ -31,7 +31,7 @@ def explain_load(plan: m.Plan, scenario: m.Scenario) -> Iterator[str]:
         yield from ("Declared load:", "", *_loads(plan, scenario), "")
         yield from ("Runs:", "", *_runs(facts, runs), *_exceptions(plan, scenario, runs), "")
     yield from ("planc adds these requests where needed, and the report counts them:", "")
-    for each in additions_for(facts, _setup(plan, scenario, facts, runs)):
+    for each in additions_for(facts, _setup(plan, scenario, facts)):
         yield f"- *{each.kind}s*: {each.description}"
 
 
@@ -85,6 +85,8 @@ def _runs(facts: Facts, runs: tuple[Run, ...]) -> Iterator[str]:
         rules = rules_for(facts, run)
         yield f"- {_RUNS[run]}" + (" Where a load has such operations:" if rules else "")
         yield from (f"  - {each.description}" for each in rules)
+    if Run.STRESS in runs:
+        yield "- The stress run is repeated with pairs if the service turns larger clumps away."
     if Run.DECLARED not in runs:
         yield "- A *declared run* follows only if the stress run cannot decide an expectation."
 
@@ -102,7 +104,7 @@ def _exceptions(plan: m.Plan, scenario: m.Scenario, runs: tuple[Run, ...]) -> It
         yield f"- On `sim`, simulator {version} makes a single run instead{steered}."
 
 
-def _setup(plan: m.Plan, scenario: m.Scenario, facts: Facts, runs: tuple[Run, ...]) -> Setup:
+def _setup(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
     clients = [each for each in plan.declarations if isinstance(each, m.Client)]
     services = [each for each in plan.declarations if isinstance(each, m.Service)]
     clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)

@@ -170,6 +170,7 @@ class Lifecycle:
         if body_end is not None and self.config.options.points is None:
             await self.recovery.check()
             await self.lasting_errors.check(body_end)
+            await self.lasting_errors.check_load()
             await self.interrupted_flows.check()
         unreached = [] if body_end is None else await self.reach.examine(body_end)
         await self.crash_loops.check()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
@@ -86,6 +87,7 @@ def _repeat_with_pairs(
         f"the stress run was repeated with pairs, because the service turned away "
         f"{first.notes.turned_away:,} requests of larger clumps, and that run ended with: {because}"
     )
+    second.summary.added = Counter(second.summary.added) + Counter(first.summary.added)
     second.summary.wall += first.summary.wall
     second.summary.remarks.insert(0, remark)
     second.notes.remarks.insert(0, remark)

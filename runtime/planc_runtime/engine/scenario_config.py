@@ -8,6 +8,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -28,6 +29,14 @@ class ScenarioConfig:
     run: Run = Run.DECLARED
     pairs_only: bool = False
     """True if a stress run is repeated, because the service turned away its larger clumps."""
+
+    @property
+    def omits_measures(self) -> bool:
+        """Whether nothing is measured, so that an added measure cannot change a seed's history.
+
+        On real nodes, a stress run still needs the measures of `abort when`.
+        """
+        return self.run is Run.STRESS and traits_of(self.options.backend).simulated
 
     @property
     def root(self) -> Path:

@@ -84,7 +84,8 @@ UNANSWERED = OUT_OF_TIME | {
 }
 """The replies that do not show that the system was reached."""
 BUSY = frozenset({ReplyClass.SHED, ReplyClass.TIMEOUT})
-BUSY_STATUSES = (429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE")
+THROTTLED_STATUSES = (429, "RESOURCE_EXHAUSTED")
+BUSY_STATUSES = (*THROTTLED_STATUSES, 503, "UNAVAILABLE")
 """The statuses of HTTP and gRPC by which a limiter or a full pool turns a request away."""
 
 _WORDS = {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable
+from itertools import cycle
 from math import inf
 from statistics import median
 
@@ -86,18 +87,20 @@ class HeldLock(Rule):
 
 
 class SparedCounters(Rule):
-    """Leaves the first counter to the volley before a fault, and the others to the rest.
+    """Leaves the first counter to the changes that a fault interrupts.
 
     An unknown outcome would excuse a restart that applies the last acknowledged change twice.
     """
 
-    def __init__(self, spec: LoadSpec, faults: FaultReader) -> None:
-        self._faults = faults
-        self._first, self._second = (f"{spec.key_prefix}-{n}" for n in (0, 1))
+    def __init__(self, spec: LoadSpec, faults: FaultReader, *, in_turn: bool = False) -> None:
+        """With `in_turn`, the last changes that should end differ in their keys, as one may not."""
+        self._faults, self._in_turn, self._first = faults, in_turn, f"{spec.key_prefix}-0"
+        others = range(1, spec.keys.count if in_turn else 2)
+        self._others = cycle(f"{spec.key_prefix}-{n}" for n in others)
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
-        is_spared = op[0].meaning.verb in COUNTS and key_of(op) == self._first
-        return with_key(op, self._second) if is_spared and self._faults().is_imminent else op
+        is_spared = op[0].meaning.verb in COUNTS and (self._in_turn or key_of(op) == self._first)
+        return with_key(op, next(self._others)) if is_spared and self._faults().is_imminent else op
 
     def adjust_volley(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         return with_key(op, self._first) if op[0].meaning.verb in COUNTS else op

@@ -29,13 +29,13 @@ class UnreadChanges(Rule):
     """
 
     def __init__(
-        self, faults: FaultReader, substitute: Substitute | None, *, keeps_unread: bool = False
+        self, faults: FaultReader, substitute: Substitute | None, *, insists: bool = False
     ) -> None:
         """Without `substitute`, no change becomes a read.
 
-        With `keeps_unread`, a key that no node has answered for stays held when the fault ends.
+        If it `insists`, it takes the reads of clumps too, and holds an unread key across a heal.
         """
-        self._keeps_unread = keeps_unread
+        self._insists = insists
         self._faults, self._substitute, self._seen = faults, substitute, faults()
         self._changed: dict[Hashable, None] = {}
         """The keys that changed last, oldest first."""
@@ -49,14 +49,18 @@ class UnreadChanges(Rule):
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._follow_faults()
-        if self._held and _reads_key(op) and key_of(op) not in self._held:
-            key = next(iter(self._held))
-            self._held[key] = self._held.pop(key)
-            op = with_key(op, key)
-        return self.adjust_rival(op, process)
+        return self.adjust_rival(self._to_held_key(op), process)
+
+    def _to_held_key(self, op: GeneratedOperation) -> GeneratedOperation:
+        if not self._held or not _reads_key(op) or key_of(op) in self._held:
+            return op
+        key = next(iter(self._held))
+        self._held[key] = self._held.pop(key)
+        return with_key(op, key)
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._follow_faults()
+        op = self._to_held_key(op) if self._insists else op
         is_held = stores(op) and key_of(op) in self._held
         if is_held and self._substitute is not None and not self._seen.is_active:
             op = self._substitute("read", key_of(op), process)
@@ -84,7 +88,7 @@ class UnreadChanges(Rule):
         has_ended = state.ended > self._seen.ended
         if (has_ended or state.begun > self._seen.begun) and self._changed:
             self._open_key, *held = sorted(self._changed, key=lambda key: key in self._held)
-            if self._keeps_unread:
+            if self._insists:
                 held += [k for k, nodes in self._held.items() if not nodes and k != self._open_key]
             self._held = {key: [] for key in reversed(held[-2 * _MOST_HELD :])}
             self._asks_all = has_ended

@@ -25,6 +25,7 @@ from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 CONTROLLER = "planc"
 """The name of the host that the scenario itself runs on."""
@@ -129,6 +130,8 @@ class SimWorld(FaultMixin, WatchedWorld):
         if name not in self._host_processes:
             index = len(self._host_processes)
             address = f"10.77.{200 + index // 250}.{index % 250 + 1}"
+            if self.loop.behaviour.version >= STRESS_RUNS:
+                self.network.seed_names[name] = address
             self._host_processes[name] = self._host_process(name, address)
             self.loop.processes.append(self._host_processes[name])
         process = self._host_processes[name]

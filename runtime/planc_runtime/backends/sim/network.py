@@ -28,6 +28,8 @@ class Network:
         self.hosts: dict[str, Host] = {}
         self.names = NameTable()
         self._by_address: dict[str, Host] = {}
+        self.seed_names: dict[str, str] = {}
+        """What stands for a host in the seeds of its links, if its name must not matter."""
         self._links: dict[tuple[str, str], Link] = {}
         self.messages = MessageLog()
 
@@ -45,7 +47,8 @@ class Network:
         try:
             return self._links[source, target]
         except KeyError:
-            link = self._links[source, target] = Link(source, target, self.seed)
+            ends = "/".join(self.seed_names.get(each, each) for each in (source, target))
+            link = self._links[source, target] = Link(source, target, f"{self.seed}/link/{ends}")
             return link
 
     def packets(self) -> int:

@@ -42,8 +42,8 @@ class Link:
     def __init__(self, source: str, target: str, seed: str) -> None:
         self.source = source
         self.target = target
-        self.random = random.Random(f"{seed}/link/{source}/{target}")
-        self.boundaries = random.Random(f"{seed}/link/{source}/{target}/boundaries")
+        self.random = random.Random(seed)
+        self.boundaries = random.Random(f"{seed}/boundaries")
         """Random source for read boundaries. It is separate so that it does not change
         latencies.
         """

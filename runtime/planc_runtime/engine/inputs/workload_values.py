@@ -14,6 +14,7 @@ from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
 from planc_runtime.engine.loads.load_spec_builder import load_spec
+from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -24,6 +25,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
+from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 MAX_VALUES = 1000
 """The maximum number of values per run, after which they repeat. Each takes milliseconds to
@@ -43,17 +45,16 @@ class WorkloadValues:
     user_code: UserCode
 
     async def values_for(
-        self, workload: Workload, seconds: float | None, rate: Any
+        self, workload: Workload, seconds: float | None, rate: Any, place: int
     ) -> tuple[Any, ...]:
         """Return up to one distinct value per operation, or none if there is no schema."""
         if workload.values is None or workload.values.described is None:
             return ()
         spec = load_spec(workload, self.context, rate)
         due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
+        stream = place if is_at_least(STRESS_RUNS, self.config) else workload.name
         wanted = {
-            "seed": self.context.rng("values", workload.name, len(self.phases.blocks)).getrandbits(
-                64
-            ),
+            "seed": self.context.rng("values", stream, len(self.phases.blocks)).getrandbits(64),
             "count": max(1, math.ceil(min(MAX_VALUES, spec.most, due))),
             **generator_request(
                 workload.values.described, self.context, self.user_code, workload.client.folder

@@ -29,8 +29,6 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.flows import Flow, FlowExpect
 from planc_vocabulary.result_kinds import ResultKind
 
-ERROR_MEASURES = frozenset({"availability", "availability_over_time", "error_rate"})
-"""The functions by which a scenario states how many operations may end with an error."""
 _HARMLESS = DECLINED | {
     ReplyClass.NOT_FOUND,
     ReplyClass.ABORTED,

@@ -86,12 +86,14 @@ class ReservedKeys:
         counts = [int(number(keys.count, self.context.scope())) for keys in sharing]
         return int(10 ** len(str(max([_RANGE, *counts]) - 1)))
 
-    def exclude_rejected(self, spec: LoadSpec) -> None:
-        """Exclude rejected writes to reserved keys from measures, since planc added them."""
+    def exclude_rejected(self, spec: LoadSpec) -> int:
+        """Exclude rejected writes from measures if planc chose their keys. Return their number."""
         rejected = spec.reservation.rejected if spec.reservation is not None else ()
-        for operation in self.oplog.history if rejected else ():
-            if operation.workload == spec.name and operation.key in rejected:
-                operation.workload, self.oplog.has_steps = "", True
+        history = self.oplog.history if rejected else ()
+        excluded = [o for o in history if o.workload == spec.name and o.key in rejected]
+        for operation in excluded:
+            operation.workload, self.oplog.has_steps = "", True
+        return len(excluded)
 
     def has_fixed_keys(self, workload: Workload) -> bool:
         """Return whether the store has rejected the reserved keys of a load."""

@@ -9,11 +9,12 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.flow_expectations import ERROR_MEASURES, flow_checks, flow_verdict
+from planc_runtime.engine.loads.flow_expectations import flow_checks, flow_verdict
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
@@ -39,7 +40,6 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.bytecode_facts import names_in
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.value_range_checks import check_limit
@@ -47,6 +47,7 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 from planc_vocabulary.additions import Added
+from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
@@ -100,7 +101,7 @@ class LoadRunner:
                 if self.config.run is Run.STRESS:
                     operations = self._without_disturbed(workload, name, workloads, operations)
                 self.recorder.record_claim(check.location, Claim.INVARIANT)
-                limited = not ERROR_MEASURES.isdisjoint(names_in(self.config.declaration.body))
+                limited = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
                 periods = fault_periods(self.faults)
                 verdict = flow_verdict(
                     workload, name, check, operations, periods, limits_errors=limited
@@ -199,7 +200,11 @@ class LoadRunner:
             await worker.wait_for_start()
             with worker.reporting():
                 load = await worker.drive(connections, self.oplog.history, seconds, until)
-        self.reserved_keys.exclude_rejected(worker.spec)
+        if count := self.reserved_keys.exclude_rejected(worker.spec):
+            writes = plural(count, "write")
+            self.recorder.summary.remarks.append(
+                f"the store rejected {writes} to planc's reserved keys, which no measure counts"
+            )
         return load
 
     async def ask(self, workload: Workload, node: ClusterNode) -> str:

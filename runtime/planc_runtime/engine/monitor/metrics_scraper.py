@@ -108,6 +108,7 @@ class MetricsScraper:
         """Start scraping the nodes that are not being scraped yet."""
         required = REQUIRED_BY in requirements_of(self._config.declaration.body).words
         options = self._config.options
+        required &= not self._config.omits_measures
         # Nobody reads the pages of such a run. On `sim`, the requests are part of a seed's run.
         if options.verdict_only and not traits_of(options.backend).simulated and not required:
             return

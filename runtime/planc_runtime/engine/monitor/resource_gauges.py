@@ -17,6 +17,7 @@ from planc_runtime.interfaces.backend import HasProbes, World
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.scenario_runs import Run
 
 PERIOD = 0.5
 """Seconds between two readings of a node."""
@@ -34,6 +35,8 @@ class ResourceGauges:
         self._readings: dict[str, list[tuple[float, dict[str, Any]]]] = {}
 
     def begin(self) -> None:
+        if self._config.run is Run.STRESS:
+            return
         if not REQUIRED_BY.isdisjoint(requirements_of(self._config.declaration.body).words):
             self._task = asyncio.create_task(self._watch(), name="gauges")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
@@ -29,4 +30,8 @@ class RunNotes:
     """True if a stress run has left something to the declared run."""
     turned_away: int = 0
     """The requests that a working service refused as too many, or served too late."""
+    errors: Counter[str] = field(default_factory=Counter)
+    """The operations of loads that ended with an error or a timeout before the first fault."""
+    ends_in_outage: bool = False
+    """True if the plan expects an outage at the end, or if the declared load itself causes one."""
     is_running_system: bool = False

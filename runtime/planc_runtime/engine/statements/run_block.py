@@ -156,7 +156,10 @@ class BlockRunner:
         With `until`, the block ends when that condition holds, and raises an error if it never
         does.
         """
-        values = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
+        values = {
+            w: await self._workload_values.values_for(w, seconds, rate, place)
+            for place, w in enumerate(workloads)
+        }
         await self._upgrades.prepare([each for _, actions in block.planned for each in actions])
         first_operation = len(self._oplog.history)
         monitors = [self._conditions.monitor(*each) for each in block.conditions]

@@ -22,7 +22,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.run_block import BlockRunner
-from planc_runtime.engine.verdicts.lasting_errors import TEXT
+from planc_runtime.engine.verdicts.lasting_errors import MAY_BLOCK, TEXT
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -38,8 +38,6 @@ _BOUND, _BOUND_ALONE = 30.0, 10.0
 """Seconds after the last fault. A single node has no leases or sessions of others to wait for."""
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
 _BROKEN = UNANSWERED | {ReplyClass.ERROR, ReplyClass.SHED, ReplyClass.LOGIN_FAILED}
-_MAY_BLOCK = frozenset({"acquire", "dequeue", "pop", "watch"})
-"""These time out on a healthy service if a lock is held or a queue is empty."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +127,7 @@ class ServiceRecovery:
         for each in self.oplog.history:
             workload = loads.get(each.workload)
             declared = workload.client.operations.get(each.f) if workload else None
-            if workload is None or declared is None or declared.meaning.verb in _MAY_BLOCK:
+            if workload is None or declared is None or declared.meaning.verb in MAY_BLOCK:
                 continue
             key = workload.on.name, workload.client, each.f
             last[key] = workload, each

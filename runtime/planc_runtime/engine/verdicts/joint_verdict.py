@@ -57,7 +57,9 @@ class FinishedRun:
         results = [
             e.result for e in self.summary.expectations if self.binds(e, overloaded=overloaded)
         ]
-        results += [Result.INCONCLUSIVE for e in self.summary.reasons if e.kind not in _OF_TIMING]
+        # A measure may expect that every request is refused.
+        harmless = _OF_TIMING | ({ResultKind.WORKLOAD_REJECTED} if self.notes.measured else set())
+        results += [Result.INCONCLUSIVE for e in self.summary.reasons if e.kind not in harmless]
         return max(results, key=_SEVERITY, default=Result.PASSED)
 
     def binds(self, found: ExpectationSummary, *, overloaded: bool) -> bool:
@@ -79,6 +81,8 @@ class FinishedRun:
 
 def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
     """Return the summary of the run that decides, with what only the other run has found."""
+    if declared.notes.ends_in_outage:
+        _accept_outage(stress.summary)
     overloaded = stress.notes.turned_away > 2 * declared.notes.turned_away
     results = dict(_numbered(stress.summary.expectations))
     binding = {
@@ -107,6 +111,13 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
             e for e in summary.reach if e.condition not in counted
         ]
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stress.notes.remarks)))
+        if (errors := stress.notes.errors) and not declared.notes.errors:
+            [(error, _)] = errors.most_common(1)
+            summary.remarks.insert(
+                0,
+                f"only the stress run got errors without a fault, and no measure judges them: "
+                f"{errors.total():,}, mostly {error}",
+            )
     elif has_passed:
         busy = f" with {stress.notes.turned_away:,} requests turned away" if overloaded else ""
         because = stress.summary.because.partition("\n")[0]
@@ -114,6 +125,14 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
             0, f"the declared run decided what the stress run could not{busy}: {because}"
         )
     return summary
+
+
+def _accept_outage(stress: ScenarioSummary) -> None:
+    """Drop the failure to serve again, since the measure that expects it is in the other run."""
+    rest = [each for each in stress.expectations if each.kind is not ResultKind.NOT_SERVING]
+    if len(rest) < len(stress.expectations):
+        stress.expectations = rest
+        conclude_from_results(stress)
 
 
 _Key = tuple[str, str, int]
@@ -162,6 +181,7 @@ def _with_other(
         results[key] = _moved(others[key], other) if is_worse else own[key]
     assert other.run is not None
     summary.expectations, summary.wall = list(results.values()), summary.wall + other.wall
+    summary.added = Counter(summary.added) + Counter(other.added)
     summary.other_run = OtherRun(run=other.run, workloads=other.workloads)
     return summary
 

@@ -24,10 +24,11 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of, verb_of
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.scenario_runs import Run
 
 TEXT = "every request works again"
 """Saved findings are recognized by this text."""
@@ -36,6 +37,9 @@ _ERRORS = frozenset(
 )
 _UNCONDITIONAL = frozenset({"write", "add", "append", "increment", "txn"})
 """The changes that a healthy store makes in any state, unlike those of a lock or a full queue."""
+MAY_BLOCK = frozenset({"acquire", "dequeue", "pop", "watch"})
+"""These time out on a healthy service if a lock is held or a queue is empty."""
+_RECENT = 5
 _SILENCE = 15.0
 """Seconds after which a silent store is left to `RestartedNodes`."""
 _DENY_ON_ERROR = frozenset({"sql", "redis"})
@@ -66,6 +70,7 @@ class LastingErrors:
         if healed is None or not self.follow_up.is_healed:
             return
         if is_outage_claimed(summary.expectations, self.oplog, healed):
+            self.recorder.notes.ends_in_outage = True
             return
         for workload in dict.fromkeys(self.phases.workloads):
             for suspect in self._suspects(workload, healed):
@@ -77,6 +82,43 @@ class LastingErrors:
                     after = f"{self.phases.now() - healed:.0f} s after the last fault, {error}"
                     self._fail("; ".join([after, *seen]))
                     return
+
+    async def check_load(self) -> None:
+        """Record a failure if a stress run has left an operation stuck, as a deadlock does."""
+        notes, stuck = self.recorder.notes, [] if self.faults.all else self._stuck_requests()
+        if self.recorder.summary.run is not Run.STRESS:
+            notes.ends_in_outage |= bool(stuck)
+            return
+        for workload, node, request in () if self.follow_up.has_failed else stuck:
+            began = self.phases.now()
+            async for _ in self.follow_up.attempts():
+                reply = await self.follow_up.send(workload, node, request.f, request.args)
+                # A quota may last for hours.
+                if not reply.is_turned_away or reply.fields.get("status") in THROTTLED_STATUSES:
+                    break
+            else:
+                notes.is_partial = True
+                measured = (
+                    f"{self.phases.now() - began:.0f} s after the load, a single `{request.f}` on "
+                    f"{node.name} still ends with {reply.error}"
+                )
+                wanted = "the service works again after requests have overlapped"
+                self._record(Verdict(Result.FAILED, measured, wanted, kind=ResultKind.NOT_SERVING))
+                return
+
+    def _stuck_requests(self) -> list[tuple[Workload, ClusterNode, Operation]]:
+        """Return a late request of each kind that got no service."""
+        stuck = []
+        busy = {e.name for block in self.phases.blocks for e in block.loads if e.turned_away}
+        for workload in (e for e in dict.fromkeys(self.phases.workloads) if e.name in busy):
+            nodes = {each.name: each for each in self.follow_up.nodes(workload)}
+            own = [o for o in self.oplog.history if o.workload == workload.name and o.node in nodes]
+            for name, declared in workload.client.operations.items():
+                sent = [o for o in own if o.f == name and kind_of(o) != REQUEST]
+                failed = [o for o in sent[-_RECENT:] if not _works(workload, o, o.reply_class)]
+                if failed and declared.meaning.verb not in MAY_BLOCK:
+                    stuck.append((workload, nodes[str(failed[-1].node)], failed[-1]))
+        return stuck
 
     def _last_heal(self, body_end: float) -> float | None:
         """Return when the plan healed its last fault, or None if it leaves a node down."""
@@ -161,7 +203,11 @@ class LastingErrors:
     def _fail(self, measured: str) -> None:
         wanted = "requests that worked before the faults work again after them"
         advice = "if the outage is intended, write `expect availability after heal == 0%`"
-        verdict = Verdict(Result.FAILED, measured, wanted, [advice], kind=ResultKind.NOT_SERVING)
+        self._record(
+            Verdict(Result.FAILED, measured, wanted, [advice], kind=ResultKind.NOT_SERVING)
+        )
+
+    def _record(self, verdict: Verdict) -> None:
         self.recorder.record_expectation(None, TEXT, verdict, Concern.LIVENESS)
         # A location would replace the text with that of the scenario's first line.
         self.recorder.summary.expectations[-1].line = self.recorder.summary.line

@@ -19,12 +19,11 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
 from planc_runtime.results.summary import Reached, Reason, ScenarioSummary
+from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.scenario_runs import Run, runs_for
 
 OVERLAPS = "overlaps"
 """The entry of a verdict's data with the number of conflicting operations that overlapped."""
-_OF_ERRORS = frozenset({"availability", "availability over time", "error rate"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +92,9 @@ class Reach:
         is_checked = any(OVERLAPS in each.data for each in expectations)
         facts = self.config.declaration.facts
         # A race can also show as an error, which a scenario may check with a measure alone.
-        shows_races = Feature.CHECK in facts.features or not _OF_ERRORS.isdisjoint(facts.measures)
+        shows_races = Feature.CHECK in facts.features or not ERROR_MEASURES.isdisjoint(
+            facts.measures
+        )
         is_checked |= self.summary.run is not None and shows_races
         self.summary.reach = [
             *self.overlaps.counts(is_checked=is_checked),
@@ -107,7 +108,7 @@ class Reach:
 
     def _without_stress(self) -> Iterator[str]:
         declaration = self.config.declaration
-        if self.summary.run is None or Run.STRESS not in runs_for(declaration.facts, stress=True):
+        if self.summary.run is None:
             return
         if declaration.stress is False:
             yield "no race was provoked, because of `stress off`"

@@ -27,7 +27,7 @@ from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
-from planc_runtime.engine.verdicts.turned_away import count_turned_away
+from planc_runtime.engine.verdicts.turned_away import count_errors, count_turned_away
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
@@ -390,6 +390,7 @@ class ScenarioOutcome:
         """Complete the summary with the run's duration, faults, workloads and nodes."""
         summary = self.recorder.summary
         self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
+        self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         summary.remarks += self.recorder.notes.remarks
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from math import inf
 
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
@@ -13,9 +14,10 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import SERVED, ReplyClass
+from planc_runtime.interfaces.reply_class import BUSY, SERVED, ReplyClass
 
 _OF_CAPACITY = (ReplyClass.ERROR, ReplyClass.MISSED_DEADLINE)
+_ERRORS = BUSY | {ReplyClass.ERROR, ReplyClass.CONNECTION_LOST}
 _FEWEST_ERRORS = 3
 
 
@@ -34,6 +36,17 @@ def count_turned_away(oplog: OperationLog, phases: RunPhases, faults: ActiveFaul
     if not served or max(served) < blocks[-1].end - SETTLE:
         return 0
     return sum(at >= served[0] for at in times)
+
+
+def count_errors(oplog: OperationLog, faults: ActiveFaults) -> Counter[str]:
+    """Count the errors and timeouts of the loads before the first fault, by their text."""
+    first_fault = min((each.record.start for each in faults.all), default=inf)
+    return Counter(
+        o.error
+        for o in oplog.history
+        if o.error and o.workload and (o.completed or inf) < first_fault and kind_of(o) != REQUEST
+        if o.reply_class in _ERRORS and not is_stream_event(o)
+    )
 
 
 def _errors_of_crowds(history: History, before: float) -> list[float]:

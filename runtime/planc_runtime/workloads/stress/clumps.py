@@ -35,7 +35,7 @@ class Wanted(Enum):
 
 
 _LETTERS = {"?": Wanted.ANY, "s": Wanted.SAME, "r": Wanted.READ, "c": Wanted.CHANGE}
-CHANGES = ("c", "cs", "csss", "csss", "c???")
+CHANGES = ("c", "cs", "csss", "csss", "c?????")
 """Each letter is an operation. Those of a word overlap, and the next word follows their answer."""
 MIXED = ("c", "cs r", "csss", "c???", "crrr", "crrr r", "rc r", *["c rs r"] * 3, "c s r r r")
 READS = ("r", "r", "r", "?", "rrr")

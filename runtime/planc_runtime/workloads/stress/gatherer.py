@@ -30,6 +30,7 @@ _LONGEST_HOLD_ALONE = 0.05
 """The same for a single client, which races with no other and may be keeping a lease alive."""
 _LONGEST_SAVING = 3.0
 """Seconds before a fault from which every second operation may be saved for its clump."""
+_JITTER = 0.02
 _CALM = 0.1
 """The last part of a load has no clumps, so that later steps find no backlog of planc's making."""
 _BEAT = 0.29
@@ -87,11 +88,13 @@ class Gatherer:
         )
         needed = 1 + overlapping if self._slots and self._slots[0].awaits else 1
         if is_urgent or not self._slots or len(self._held) + needed > self._room(hold, interval):
-            self.flush()
+            # A fixed period could always miss the same periodic work of the service.
+            is_exact = is_urgent or self._spec.rate is None
+            self.flush(0.0 if is_exact else self._rng.uniform(0, min(interval / 2, _JITTER)))
         elif self._timer is None:
             self._timer = asyncio.get_running_loop().call_later(hold, self.flush)
 
-    def flush(self) -> None:
+    def flush(self, delay: float = 0.0) -> None:
         """Release the clump that is being gathered."""
         if self._timer is not None:
             self._timer.cancel()
@@ -99,7 +102,7 @@ class Gatherer:
         for turn, successor in pairwise(held):
             turn.successor = successor
         if held:
-            self._dispatcher.release(held[0])
+            self._dispatcher.release(held[0], delay)
 
     def _longest_hold(self, interval: float) -> float:
         if self._spec.rate is None:

@@ -123,7 +123,7 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.SESSION_READS in moving:
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
-            yield UnreadChanges(faults, self._substitute, keeps_unread=True)
+            yield UnreadChanges(faults, self._substitute, insists=True)
         if load_rules.LATE_WRITES in moving and is_register:
             yield LateWrites(clock, reads_again=True)
         if load_rules.FROZEN_KEYS in moving:
@@ -131,6 +131,6 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.ROUND_AMOUNTS in spec.rules:
             yield RoundAmounts(faults)
         if load_rules.SPARED_COUNTERS in moving and spec.keys.count > 1:
-            yield SparedCounters(spec, faults)
+            yield SparedCounters(spec, faults, in_turn=True)
         if load_rules.HELD_LOCK in spec.rules and {"acquire", "release"} <= verbs:
             yield HeldLock(spec, faults, self._substitute)
