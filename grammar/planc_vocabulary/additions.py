@@ -112,9 +112,9 @@ ADDITIONS = (
     ),
     Addition(
         Added.RECOVERY_PROBE,
-        "repeats of the operations that have not worked since the faults, and the remaining reads "
-        "of the flows that a fault has stopped",
-        lambda f, _: bool(f.workloads and f.faults),
+        "repeats of the operations that a fault or a stress run has left failing, and the "
+        "remaining reads of the flows that a fault has stopped",
+        lambda f, _: bool(f.workloads),
     ),
     Addition(
         Added.BACKLOG_PROBE,

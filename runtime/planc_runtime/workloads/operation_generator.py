@@ -57,6 +57,9 @@ class OperationGenerator:
     source.
     """
 
+    _URGENT_RULES: tuple[type[Rule], ...] = ()
+    """The rules that may take an operation away from the key of its clump."""
+
     def __init__(
         self,
         spec: LoadSpec,
@@ -115,8 +118,10 @@ class OperationGenerator:
             self._offered = op
             if meets_fault:
                 op = rule.adjust_volley(op, process)
+            elif keeps_key and not isinstance(rule, self._URGENT_RULES):
+                op = rule.adjust_rival(op, process)
             else:
-                op = rule.adjust_rival(op, process) if keeps_key else rule.adjust(op, process)
+                op = rule.adjust(op, process)
         return op
 
     def _on_keys(

@@ -29,13 +29,13 @@ class UnreadChanges(Rule):
     """
 
     def __init__(
-        self, faults: FaultReader, substitute: Substitute | None, *, insists: bool = False
+        self, faults: FaultReader, substitute: Substitute | None, *, keeps_unread: bool = False
     ) -> None:
         """Without `substitute`, no change becomes a read.
 
-        If it `insists`, it takes the reads of clumps too, and holds an unread key across a heal.
+        With `keeps_unread`, a key that no node has answered for stays held when the fault ends.
         """
-        self._insists = insists
+        self._keeps_unread = keeps_unread
         self._faults, self._substitute, self._seen = faults, substitute, faults()
         self._changed: dict[Hashable, None] = {}
         """The keys that changed last, oldest first."""
@@ -60,7 +60,6 @@ class UnreadChanges(Rule):
 
     def adjust_rival(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._follow_faults()
-        op = self._to_held_key(op) if self._insists else op
         is_held = stores(op) and key_of(op) in self._held
         if is_held and self._substitute is not None and not self._seen.is_active:
             op = self._substitute("read", key_of(op), process)
@@ -88,7 +87,7 @@ class UnreadChanges(Rule):
         has_ended = state.ended > self._seen.ended
         if (has_ended or state.begun > self._seen.begun) and self._changed:
             self._open_key, *held = sorted(self._changed, key=lambda key: key in self._held)
-            if self._insists:
+            if self._keeps_unread:
                 held += [k for k, nodes in self._held.items() if not nodes and k != self._open_key]
             self._held = {key: [] for key in reversed(held[-2 * _MOST_HELD :])}
             self._asks_all = has_ended

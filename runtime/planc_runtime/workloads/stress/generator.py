@@ -33,6 +33,7 @@ _MOST_UNREAD = 4
 
 
 class ClumpGenerator(OperationGenerator):
+    _URGENT_RULES = (UnreadChanges, LateWrites)
     _last_change: GeneratedOperation | None = None
 
     @cached_property
@@ -123,7 +124,7 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.SESSION_READS in moving:
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
-            yield UnreadChanges(faults, self._substitute, insists=True)
+            yield UnreadChanges(faults, self._substitute, keeps_unread=True)
         if load_rules.LATE_WRITES in moving and is_register:
             yield LateWrites(clock, reads_again=True)
         if load_rules.FROZEN_KEYS in moving:
