@@ -87,17 +87,17 @@ HELD_LOCK = LoadRule(
     "the first lock is released only after other clients have asked for it across a restart",
     lambda f: bool(f.faults) and _checks(f, "mutually-exclusive", "linearizable"),
 )
-SESSION_READS = LoadRule(
-    "session reads",
-    "a client's next reads go to the key that it has just used",
-    lambda f: _checks(f, *SESSION_PROPERTIES),
+LONG_SESSIONS = LoadRule(
+    "long sessions",
+    "a few clients send most operations, and read the key that they have just used",
+    lambda f: _checks(f, "ordered-per-sender", *SESSION_PROPERTIES),
 )
 RULES = (
     RESERVED_KEYS,
     FIRST_WRITE,
     BACKLOG,
     KEPT_DELETES,
-    SESSION_READS,
+    LONG_SESSIONS,
     UNREAD_CHANGES,
     LATE_WRITES,
     FROZEN_KEYS,

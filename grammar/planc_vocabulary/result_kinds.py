@@ -28,6 +28,8 @@ class ResultKind(StrEnum):
     """One of two sources lacked fields of the other, and the plan does not exclude them."""
     NOT_REJECTED = "not_rejected"
     """A call that had to fail did not succeed, but the service did not reject it either."""
+    RACE_ERRORS = "race_errors"
+    """A stress run exceeded a limit on errors with server errors that two requests can cause."""
     STEP = "step"
     """A statement could not be executed, or a wait or the scenario ran out of time."""
     USER_CODE = "user_code"

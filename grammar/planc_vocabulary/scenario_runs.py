@@ -24,7 +24,7 @@ def runs_for(facts: Facts, *, stress: bool) -> tuple[Run, ...]:
     A declared run also follows a stress run that could not decide an expectation.
     """
     has_invariants = Feature.CHECK in facts.features or not _ABRUPT.isdisjoint(facts.faults)
-    # Without a fault, a limit on errors asks whether the load itself can hang or kill a node.
+    # Without a fault, a limit on errors asks whether requests can break each other.
     has_invariants |= not facts.faults and not ERROR_MEASURES.isdisjoint(facts.measures)
     # The loads of `find largest` depend on its measures.
     has_fixed_load = bool(facts.workloads) and Feature.FIND_LARGEST not in facts.features

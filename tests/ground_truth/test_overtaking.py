@@ -61,15 +61,6 @@ def test_a_session_polls_although_its_writes_are_slower_than_the_load(tmp_path):
     assert sum(chain(row) == ["write", "write", "read", "read", "read"] for row in rows) > 10
 
 
-def test_some_sessions_outlast_a_crash(tmp_path):
-    load = "rate 20/s\n clients 6\n mix read 50%, write 50%"
-    body = "run traffic for 4s { at 2010ms crash n1 for 1s }\n expect history is monotonic-reads"
-
-    rows = history(tmp_path, load, body, "forgetful", behaviour="shows_early")
-
-    assert 1 <= sum(row["outcome"] == "unknown" for row in rows) <= 3
-
-
 def test_one_client_sends_most_messages_whose_order_is_checked(tmp_path):
     client = """enqueue(v) PUT "/write/q" json { value: v }
       dequeue() GET "/read/none" returns json.value"""

@@ -84,7 +84,7 @@ def test_flows_that_read_their_own_value_overlap_on_different_keys(tmp_path):
 @pytest.mark.parametrize(
     ("defect", "mix"), [("mixes_keys", "mine 100%"), ("tears", "swap 50%, whole 50%")]
 )
-def test_bursts_also_spread_over_keys_and_over_time(tmp_path, defect, mix):
+def test_clumps_also_spread_over_keys_and_over_time(tmp_path, defect, mix):
     load, body = (
         f"clients 4\n rate 50/s\n mix {mix}",
         "run traffic for 6s\n expect error rate == 0%",
@@ -111,7 +111,7 @@ def test_state_that_writes_share_is_found(tmp_path, seed):
         "repeat every 1010ms { crash n1 for 200ms }",
     ],
 )
-@pytest.mark.parametrize(("simulator", "verdict"), [(3, "passed"), (4, "failed")])
+@pytest.mark.parametrize(("simulator", "verdict"), [(3, "passed"), (4, "failed"), (8, "failed")])
 def test_a_scheduled_crash_interrupts_operations(tmp_path, faults, simulator, verdict):
     body = f"""simulator {simulator}
   run traffic for 3s {{ {faults} }}
@@ -133,7 +133,7 @@ def test_a_pass_counts_the_interrupted_operations(tmp_path):
     assert [each.count >= 3 for each in summary.reach if each.condition == "interrupted"] == [True]
 
 
-def test_a_measured_load_gets_no_volley(tmp_path):
+def test_a_measured_load_gets_no_clump_at_a_fault(tmp_path):
     body = "run traffic for 3s { at 1010ms cut connections of n1 }\n expect availability == 100%"
 
     summary = run(tmp_path, "healthy", "clients 4\n rate 20/s\n mix move 100%", body)
@@ -155,7 +155,8 @@ def test_the_gaps_of_sticky_clients_are_named(tmp_path, load, remark):
     summary = run(tmp_path, "healthy", f"rate 20/s\n {load}", body, nodes=2)
 
     assert summary.verdict == "passed", summary.because
-    assert [remark in each for each in summary.remarks] == [True] * bool(remark)
+    remarks = [each for each in summary.remarks if "on one node" in each]
+    assert [remark in each for each in remarks] == [True] * bool(remark)
 
 
 def test_a_node_that_fails_after_the_fault_of_another_has_not_recovered(tmp_path):
@@ -184,14 +185,14 @@ def test_a_call_must_reach_the_new_version(tmp_path, target, verdict):
         ("flaky", "error rate within 1% of 10%", "passed"),
     ],
 )
-def test_bursts_do_not_distort_a_measure(tmp_path, behaviour, measure, verdict):
+def test_clumps_do_not_distort_a_measure(tmp_path, behaviour, measure, verdict):
     summary = run(tmp_path, behaviour, f"{COUNTERS}\n rate 50/s", f"{TOTAL}\n expect {measure}")
 
     assert summary.verdict == verdict, summary.because
     assert summary.reach[0].count > 5
 
 
-def test_a_scenario_that_only_measures_speed_has_no_bursts(tmp_path):
+def test_a_scenario_that_only_measures_speed_has_no_clumps(tmp_path):
     body = "run traffic for 2s\n expect max latency < 20ms"
 
     summary = run(tmp_path, "serial", f"{COUNTERS}\n rate 50/s", body)
@@ -282,11 +283,11 @@ def test_the_clients_of_real_processes_return(tmp_path, processes):
     assert summary.reach[0].count > 0
 
 
-def test_calls_that_poll_get_few_volleys(tmp_path):
+def test_calls_that_poll_add_no_operations(tmp_path):
     load = "clients 4\n rate 20/s\n mix load 50%, store 50%"
     body = """run traffic for 3s { repeat every 100ms { call api.page() } }
       expect history is linearizable"""
 
     [workload] = run(tmp_path, "healthy", load, body).workloads
 
-    assert 60 < workload.operations <= 60 + 4 * 6
+    assert workload.operations == 60

@@ -11,7 +11,7 @@ from planc.show.text_formatting import join_words, share
 from planc.vocabulary.functions import FUNCTIONS
 from planc_vocabulary.additions import Setup, additions_for
 from planc_vocabulary.load_rules import rules_for
-from planc_vocabulary.measures import METRIC
+from planc_vocabulary.measures import ERROR_MEASURES, METRIC
 from planc_vocabulary.scenario_facts import Facts
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import SEEKS_CONDITIONS, STRESS_RUNS, version_for
@@ -87,6 +87,8 @@ def _runs(facts: Facts, runs: tuple[Run, ...]) -> Iterator[str]:
         yield from (f"  - {each.description}" for each in rules)
     if Run.STRESS in runs:
         yield "- The stress run is repeated with pairs if the service turns larger clumps away."
+    if Run.STRESS in runs and facts.measures & ERROR_MEASURES and not facts.faults:
+        yield "- Server errors that two overlapping requests cause count against a limit on errors."
     if Run.DECLARED not in runs:
         yield "- A *declared run* follows only if the stress run cannot decide an expectation."
 

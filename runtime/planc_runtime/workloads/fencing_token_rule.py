@@ -47,7 +47,9 @@ class FencingTokens(Rule):
             return op
         known = self._own.get(process, {}) if self._acquires else self._grants
         if not known and self._acquires:
-            return self._substitute("acquire", key, process)
+            acquire = self._substitute("acquire", key, process)
+            if acquire is not op:
+                return acquire
         lock = key if key in known else next(reversed(known), None)
         if lock is not None and key is not None:
             op = with_key(op, lock)

@@ -29,11 +29,21 @@ class Mix:
         self._owed = dict.fromkeys(self._shares, 0.0)
         """What rounding has withheld from each kind."""
         self._coming: deque[OperationKind] = deque()
+        self._ending: list[OperationKind] = []
 
     def next(self) -> OperationKind:
         if not self._coming:
+            if self._ending and self._left <= 0:
+                return self._ending.pop()
             self._extend()
         return self._coming.popleft()
+
+    def end_with(self, kind: OperationKind, count: int) -> None:
+        """Keep some operations of a kind for the end, if the length of the load is known."""
+        if count < self._shares[kind] * self._left < math.inf:
+            self._ending, self._left = [kind] * count, self._left - count
+            for each, share in self._shares.items():
+                self._owed[each] += count * (share - (each is kind))
 
     def exchange(self, kind: OperationKind, wanted: OperationKind, *, urgent: bool = False) -> bool:
         """Put back a kind from `next` in the place of a coming one. Return whether that worked."""
@@ -63,7 +73,7 @@ class Mix:
         batch: list[OperationKind] = []
         for kind, share in self._shares.items():
             self._owed[kind] += share * size
-            count = min(int(self._owed[kind]), size - len(batch))
+            count = min(max(0, int(self._owed[kind])), size - len(batch))
             self._owed[kind] -= count
             batch += [kind] * count
         while len(batch) < size:

@@ -23,7 +23,7 @@ from planc_runtime.workloads.fault_state import FaultReader
 from planc_runtime.workloads.fencing_token_rule import FencingTokens
 from planc_runtime.workloads.key_reservation_rules import ReservedElements, ReservedKeys
 from planc_runtime.workloads.mix import Mix
-from planc_runtime.workloads.nonempty_queue_rule import Backlog
+from planc_runtime.workloads.nonempty_queue_rule import MIN_BACKLOG, Backlog
 from planc_runtime.workloads.operation_rules import (
     GeneratedOperation,
     OperationKind,
@@ -94,7 +94,7 @@ class OperationGenerator:
         """The kinds that change data, and whose interruption leaves the history decidable."""
         self._elements: ReservedElements | None = None
         # A later rule can overrule the key that an earlier one has chosen.
-        self._rules = [*self._provoking_rules(clock, faults), *self._evidence_rules(spec, clock)]
+        self._rules = [*self._provoking_rules(clock, faults), *self._evidence_rules(clock, faults)]
         self._offered: GeneratedOperation
         """The operation that a rule is adjusting."""
         swaps = any("old" in k.meaning.roles for k in kinds)
@@ -154,11 +154,16 @@ class OperationGenerator:
     ) -> Iterator[Rule]:
         return iter(())
 
-    def _evidence_rules(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
+    def _evidence_rules(
+        self, clock: Callable[[], float], faults: FaultReader | None
+    ) -> Iterator[Rule]:
+        spec = self._spec
         if spec.grants is not None:
             yield FencingTokens(spec, spec.grants, self._substitute)
         if load_rules.BACKLOG in spec.rules and Backlog.applies_to(spec):
-            yield Backlog(spec, self._substitute)
+            # A restart may also follow the load.
+            self._mix.end_with(self._by_verb["enqueue"], MIN_BACKLOG)
+            yield Backlog(spec, self._substitute, clock, faults)
         if spec.reservation is not None and ReservedKeys.applies_to(spec):
             yield ReservedKeys(spec, spec.reservation, clock)
         elif spec.reservation is not None and ReservedElements.applies_to(spec):

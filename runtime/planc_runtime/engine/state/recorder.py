@@ -58,13 +58,8 @@ class Recorder:
     def close(self) -> None:
         self._events.close()
 
-    def record_claim(
-        self, location: SourceLocation | None, claim: Claim, *, is_measured: bool = False
-    ) -> None:
-        line = str(self._config.line(location))
-        self.notes.claims[line] = claim
-        if is_measured:
-            self.notes.measured.add(line)
+    def record_claim(self, location: SourceLocation | None, claim: Claim) -> None:
+        self.notes.claims[str(self._config.line(location))] = claim
 
     def check_failed(self, location: SourceLocation | None) -> None:
         """End the scenario if the caller only asked whether this check fails."""

@@ -22,8 +22,6 @@ class Claim(Enum):
 class RunNotes:
     claims: dict[str, Claim] = field(default_factory=dict)
     """The claim of each `expect`, by its line."""
-    measured: set[str] = field(default_factory=set)
-    """The lines of the expectations that contain a measure."""
     remarks: list[str] = field(default_factory=list)
     """The remarks on the races that the run could not provoke or judge."""
     is_partial: bool = False

@@ -24,7 +24,7 @@ from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.engine.verdicts.expectation_kinds import without_measures
+from planc_runtime.engine.verdicts.expectation_kinds import has_measure
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -304,7 +304,7 @@ class Interpreter:
 
     async def abort_when(self, condition: Any) -> None:
         location = caller_location()
-        if self._config.omits_measures and without_measures(condition) is None:
+        if self._config.omits_measures and has_measure(condition):
             return
         self._recorder.emit_step(location, f"abort when {describe(condition)}")
         await self._aborts.watch(condition, location)

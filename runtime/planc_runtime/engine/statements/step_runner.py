@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -24,9 +25,11 @@ from planc_runtime.engine.verdicts.expectation_kinds import (
     claim_of,
     compares_data,
     concern_of,
+    has_measure,
     is_invariant,
-    without_measures,
+    limits_errors,
 )
+from planc_runtime.engine.verdicts.load_errors import has_only_race_errors
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.windows import Window
@@ -39,6 +42,7 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
+from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 
@@ -167,12 +171,11 @@ class StepRunner:
     async def expect(
         self, location: SourceLocation | None, expectation: Any, window: Window | None
     ) -> None:
-        rest = without_measures(expectation)
-        self._recorder.record_claim(location, claim_of(rest), is_measured=rest is not expectation)
-        if rest is not expectation and self._recorder.summary.run is Run.STRESS:
+        if self._recorder.summary.run is Run.STRESS and has_measure(expectation):
             self._recorder.notes.is_partial = True
-            if (expectation := rest) is None:
-                return
+            await self._check_race_errors(location, expectation, window)
+            return
+        self._recorder.record_claim(location, claim_of(expectation))
         if self._controls.can_skip(expectation):
             return
         await self._evaluator.log_checks.wait_for_output(expectation)
@@ -193,3 +196,23 @@ class StepRunner:
         ]
         if not compares_data(expectation, calls):
             self.thresholds.append(self._recorder.summary.expectations[-1])
+
+    async def _check_race_errors(
+        self, location: SourceLocation | None, expectation: Any, window: Window | None
+    ) -> None:
+        """Hold a stress run to a limit on errors, if its errors are wrong under any load."""
+        if (
+            self._faults.all
+            or self._phases.load_since is not None
+            or not limits_errors(expectation)
+        ):
+            return
+        if not has_only_race_errors(self._oplog, self._phases):
+            return
+        verdict = await self._evaluator.evaluate_expectation(expectation, window)
+        if verdict.result is Result.FAILED:
+            cause = "each error hit a request that overlapped another, and two requests were enough"
+            evidence = [cause, *verdict.evidence]
+            verdict = replace(verdict, evidence=evidence, kind=ResultKind.RACE_ERRORS)
+            text = f"expect {describe(expectation)}"
+            self._recorder.record_expectation(location, text, verdict, Concern.SERVICE)

@@ -30,7 +30,7 @@ from planc_runtime.plan.expectations import (
     Reached,
 )
 from planc_runtime.plan.expr import Binary, Expr, Var
-from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
 """Measures that grow with the amount of service."""
@@ -86,21 +86,16 @@ def claim_of(expectation: Any) -> Claim:
     return Claim.CONDITION
 
 
-def without_measures(expectation: Any) -> Any:
-    """Return the part of an expectation that a stress run can judge, or None."""
-    if not _has_measure(expectation):
-        return expectation
-    if not isinstance(expectation, Both):
-        return None
-    left, right = without_measures(expectation.left), without_measures(expectation.right)
-    if left is None or right is None:
-        return right if left is None else left
-    return Both(left, right)
+def limits_errors(expectation: Any) -> bool:
+    """Return whether an expectation compares only measures of errors."""
+    sides = expectation.parts() if isinstance(expectation, Binary) else ()
+    names = {each.name for each in sides if isinstance(each, Measure)}
+    return bool(names) and names <= ERROR_MEASURES
 
 
-def _has_measure(thing: Any) -> bool:
+def has_measure(thing: Any) -> bool:
     return isinstance(thing, Measure | Near | NotSlower) or (
-        isinstance(thing, Expr) and any(map(_has_measure, thing.parts()))
+        isinstance(thing, Expr) and any(map(has_measure, thing.parts()))
     )
 
 

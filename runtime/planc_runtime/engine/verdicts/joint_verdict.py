@@ -58,7 +58,7 @@ class FinishedRun:
             e.result for e in self.summary.expectations if self.binds(e, overloaded=overloaded)
         ]
         # A measure may expect that every request is refused.
-        harmless = _OF_TIMING | ({ResultKind.WORKLOAD_REJECTED} if self.notes.measured else set())
+        harmless = _OF_TIMING | ({ResultKind.WORKLOAD_REJECTED} if self.notes.is_partial else set())
         results += [Result.INCONCLUSIVE for e in self.summary.reasons if e.kind not in harmless]
         return max(results, key=_SEVERITY, default=Result.PASSED)
 
@@ -82,7 +82,9 @@ class FinishedRun:
 def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
     """Return the summary of the run that decides, with what only the other run has found."""
     if declared.notes.ends_in_outage:
-        _accept_outage(stress.summary)
+        _withdraw(ResultKind.NOT_SERVING, stress.summary)
+    if declared.notes.errors:
+        _withdraw(ResultKind.RACE_ERRORS, stress.summary)
     overloaded = stress.notes.turned_away > 2 * declared.notes.turned_away
     results = dict(_numbered(stress.summary.expectations))
     binding = {
@@ -127,9 +129,9 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
     return summary
 
 
-def _accept_outage(stress: ScenarioSummary) -> None:
-    """Drop the failure to serve again, since the measure that expects it is in the other run."""
-    rest = [each for each in stress.expectations if each.kind is not ResultKind.NOT_SERVING]
+def _withdraw(kind: ResultKind, stress: ScenarioSummary) -> None:
+    """Drop a failure that the declared load causes too, and that its measures therefore judge."""
+    rest = [each for each in stress.expectations if each.kind is not kind]
     if len(rest) < len(stress.expectations):
         stress.expectations = rest
         conclude_from_results(stress)
@@ -153,11 +155,7 @@ def _borrow_evidence(
     summary = declared.summary
     before, summary.expectations = summary.expectations, []
     for key, each in _numbered(before):
-        is_shown = (
-            key in found
-            and found[key].result is Result.PASSED
-            and each.line not in declared.notes.measured
-        )
+        is_shown = key in found and found[key].result is Result.PASSED
         is_weaker = declared.lacks_evidence(each) or (
             each.result is Result.PASSED and OVERLAPS in each.data
         )

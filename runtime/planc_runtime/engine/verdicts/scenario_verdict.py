@@ -26,8 +26,8 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.load_errors import count_errors, count_turned_away
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
-from planc_runtime.engine.verdicts.turned_away import count_errors, count_turned_away
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,

@@ -37,9 +37,23 @@ class Wanted(Enum):
 _LETTERS = {"?": Wanted.ANY, "s": Wanted.SAME, "r": Wanted.READ, "c": Wanted.CHANGE}
 CHANGES = ("c", "cs", "csss", "csss", "c?????")
 """Each letter is an operation. Those of a word overlap, and the next word follows their answer."""
-MIXED = ("c", "cs r", "csss", "c???", "crrr", "crrr r", "rc r", *["c rs r"] * 3, "c s r r r")
+_SESSION = "c s r r r"
+MIXED = (
+    "c",
+    "cs r",
+    "cs",
+    "csss",
+    "c???",
+    "crrr",
+    "crrr r",
+    "rc r",
+    *["c rs r", "c rs"] * 2,
+    _SESSION,
+)
 READS = ("r", "r", "r", "?", "rrr")
 """These come while the changes are ahead of the mix."""
+_SHARING = {CHANGES: 0.8, MIXED: 0.65, READS: 0.3}
+"""The probability that a clump of one word is on one key. Requests also share other state."""
 
 
 @dataclass(slots=True)
@@ -69,12 +83,31 @@ class Slot:
     meets_fault: bool = False
 
 
-def draw_clump(rng: Random, shapes: tuple[str, ...]) -> list[Slot]:
-    """Return the slots of the next clump, in order."""
-    words = rng.choice(shapes).split()
+class ClumpSource:
+    """Draws shapes without replacement, so that a short load has each of them."""
+
+    def __init__(self, rng: Random, *, long_sessions: bool) -> None:
+        self._rng, self._long_sessions = rng, long_sessions
+        self._unused: dict[tuple[str, ...], list[str]] = {}
+
+    def draw(self, shapes: tuple[str, ...]) -> list[Slot]:
+        """Return the slots of the next clump, in order."""
+        if not self._unused and shapes is not READS:
+            # Even the shortest load gets the most common race, and a lazy start has only this one.
+            self._unused[shapes], clump = [], Clump()
+            return [Slot(clump, _LETTERS[letter], shares_key=True) for letter in "csss"]
+        if not self._unused.get(shapes):
+            every = shapes + (_SESSION,) * 2 * (self._long_sessions and shapes is MIXED)
+            self._unused[shapes] = self._rng.sample(every, len(every))
+        few_clients = self._rng.random() < (0.8 if self._long_sessions else 0.15)
+        words = self._unused[shapes].pop().split()
+        return _slots(self._rng, words, _SHARING[shapes], few_clients)
+
+
+def _slots(rng: Random, words: list[str], sharing: float, few_clients: bool) -> list[Slot]:
     is_serial = len(words) > 1 and all(len(word) == 1 for word in words)
-    clump = Clump(resumes_key=rng.random() < 0.2, few_clients=is_serial or rng.random() < 0.25)
-    shares_key = len(words) > 2 or rng.random() < (0.3 if shapes is READS else 0.8)
+    clump = Clump(resumes_key=rng.random() < 0.2, few_clients=is_serial or few_clients)
+    shares_key = len(words) > 1 or rng.random() < sharing
     spread = rng.choice((0.0, 0.3, 0.6, 0.9) if "r" in "".join(words) else (0.0, 0.0, 0.1, 0.6))
     return [
         Slot(clump, _LETTERS[letter], shares_key, spread * rng.random(), awaits=place == 0)
@@ -94,7 +127,8 @@ def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool) -> list[Slo
     stages, leads = _scattered(rng), _scattered(rng)
     for place in range(min(clients, _MOST_INTERRUPTED)):
         if place % 4 == 3:
-            slots.append(Slot(clump, Wanted.READ, shares_key=True, offset=rng.uniform(0.2, 0.5)))
+            offsets = rng.uniform(0.3, 0.5), rng.uniform(0.1, 0.3)
+            slots += [Slot(clump, Wanted.READ, shares_key=True, offset=each) for each in offsets]
         else:
             stage = next(stages)
             slots.append(change(offset=stage, meets_fault=stage < _UNFINISHED))

@@ -17,12 +17,13 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.clumps import (
     LONGEST_LEAD,
     Clump,
+    ClumpSource,
     Slot,
-    draw_clump,
     draw_fault_clump,
 )
 from planc_runtime.workloads.stress.dispatcher import Dispatcher, Turn
 from planc_runtime.workloads.stress.generator import ClumpGenerator
+from planc_vocabulary.load_rules import LONG_SESSIONS
 
 _LONGEST_HOLD = 0.16
 """Seconds for which a clump gathers, unless a load is so slow that a pair needs longer."""
@@ -53,6 +54,7 @@ class Gatherer:
         self._spec, self._dispatcher, self._generator = spec, dispatcher, generator
         self._faults, self._rng, self._beats = faults, rng, beats
         self._clients = len(range(spec.part, spec.clients, spec.parts))
+        self._source = ClumpSource(rng, long_sessions=LONG_SESSIONS in spec.rules)
         self._most = 2 if spec.pairs_only else None
         self._end = self._calm_from = math.inf
         self._slots: deque[Slot] = deque()
@@ -118,7 +120,7 @@ class Gatherer:
         # Clients without pauses overlap anyway, and each clump lowers their throughput.
         if self._spec.rate is None and not self._spec.think and self._rng.random() < 0.8:
             return [Slot(Clump())]
-        return draw_clump(self._rng, self._generator.shapes)
+        return self._source.draw(self._generator.shapes)
 
     def _save_for_fault(
         self, due: float, now: float, coming: Disturbance | None, interval: float

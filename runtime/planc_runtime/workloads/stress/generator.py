@@ -121,7 +121,7 @@ class ClumpGenerator(OperationGenerator):
         spec, verbs = self._spec, self._by_verb.keys()
         moving = spec.rules if spec.moves_keys else frozenset()
         is_register = {"read", "write"} <= verbs and self._by_verb["read"].meaning.key is not None
-        if load_rules.SESSION_READS in moving:
+        if load_rules.LONG_SESSIONS in moving:
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
             yield UnreadChanges(faults, self._substitute, keeps_unread=True)

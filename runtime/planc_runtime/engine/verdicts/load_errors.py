@@ -1,9 +1,10 @@
-"""Count of the requests that a working service turned away, as a limiter or a full pool does."""
+"""Classification of the errors of a load: those of a limiter or a full pool, and those of races."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
+from collections.abc import Container
 from math import inf
 
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
@@ -11,6 +12,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -49,17 +51,38 @@ def count_errors(oplog: OperationLog, faults: ActiveFaults) -> Counter[str]:
     )
 
 
+def has_only_race_errors(oplog: OperationLog, phases: RunPhases) -> bool:
+    """Return whether requests broke each other, which no lack of capacity explains.
+
+    Nothing was refused or late, no request failed alone, and two were enough for a server error.
+    """
+    if any(load.turned_away for block in phases.blocks for load in block.loads):
+        return False
+    errors = _crowds(oplog.history, inf, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED})
+    is_internal = all(o.outcome is Outcome.UNKNOWN for o, _ in errors)
+    return is_internal and min((size for _, size in errors), default=0) == 2
+
+
 def _errors_of_crowds(history: History, before: float) -> list[float]:
     """Return the times of errors if each needed three operations at once. A race needs only two."""
-    spans = [
-        (o.invoked, o.completed, o.reply_class in _OF_CAPACITY)
+    errors = _crowds(history, before, _OF_CAPACITY)
+    is_capacity = len(errors) >= _FEWEST_ERRORS and all(size > 2 for _, size in errors)
+    return [o.completed or inf for o, _ in errors] if is_capacity else []
+
+
+def _crowds(
+    history: History, before: float, classes: Container[ReplyClass]
+) -> list[tuple[Operation, int]]:
+    """Return the operations of some classes, each with the number that overlapped, with itself."""
+    ended = [
+        (o, o.completed)
         for o in history
         if o.workload and o.completed is not None and o.completed < before
         if kind_of(o) != REQUEST and not is_stream_event(o)
     ]
-    errors = [(start, end) for start, end, is_error in spans if is_error]
-    if len(errors) < _FEWEST_ERRORS:
-        return []
-    starts, ends = sorted(each[0] for each in spans), sorted(each[1] for each in spans)
-    crowds = (bisect_left(starts, end) - bisect_right(ends, start) for start, end in errors)
-    return [end for _, end in errors] if min(crowds) > 2 else []
+    starts, ends = sorted(o.invoked for o, _ in ended), sorted(end for _, end in ended)
+    return [
+        (o, bisect_left(starts, end) - bisect_right(ends, o.invoked))
+        for o, end in ended
+        if o.reply_class in classes
+    ]
