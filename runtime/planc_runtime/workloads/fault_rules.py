@@ -180,6 +180,31 @@ class LateWrites(Rule):
             self._watch(write[1])
 
 
+class LateWritesInClumps(LateWrites):
+    """Waits for the read before it overwrites, since the operations of a clump overlap."""
+
+    _reader: int | None = None
+
+    def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
+        if self._reader is not None:
+            return self.adjust_rival(op, process)
+        op = super().adjust(op, process)
+        if self._verbs == ["write"] and key_of(op) == self._key:
+            self._reader = process
+        return op
+
+    def replaced(self, process: int, successor: int) -> None:
+        super().replaced(process, successor)
+        self._reader = None if process == self._reader else self._reader
+
+    def ended(self, op: GeneratedOperation, process: int, reply: Reply) -> None:
+        is_watched = key_of(op) == self._key and self._clock() < self._until
+        if process in self._in_flight and is_watched and not self._verbs:
+            self._verbs = ["read"]
+        self._reader = None if process == self._reader else self._reader
+        super().ended(op, process, reply)
+
+
 def _with_amount(op: GeneratedOperation, chosen: Callable[[int], int]) -> GeneratedOperation:
     kind, args = op
     if kind.meaning.verb not in COUNTS:

@@ -116,7 +116,7 @@ def _slots(rng: Random, words: list[str], sharing: float, few_clients: bool) -> 
     ]
 
 
-def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool) -> list[Slot]:
+def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool, reads: bool) -> list[Slot]:
     """Return the slots before a fault. A load that can fill only the first few still varies them.
 
     The fault meets most of the operations at some stage. The others end just before it, so that it
@@ -126,16 +126,15 @@ def draw_fault_clump(rng: Random, clients: int, *, interrupts: bool) -> list[Slo
     change = partial(Slot, clump, Wanted.INTERRUPTIBLE)
     stages, leads = _scattered(rng), _scattered(rng)
     for place in range(min(clients, _MOST_INTERRUPTED)):
-        if place % 4 == 3:
-            offsets = rng.uniform(0.3, 0.5), rng.uniform(0.1, 0.3)
-            slots += [Slot(clump, Wanted.READ, shares_key=True, offset=each) for each in offsets]
-        else:
-            stage = next(stages)
-            slots.append(change(offset=stage, meets_fault=stage < _UNFINISHED))
+        stage = next(stages)
+        slots.append(change(offset=stage, meets_fault=stage < _UNFINISHED))
+        if reads and place in (2, 3):
+            # A service may show a change before it is durable.
+            slots.append(Slot(clump, Wanted.READ, shares_key=True, offset=stage * 0.6))
         if place % 2 == 0 and not interrupts:
             slots.append(change(delay=_SHORTEST_DELAY * 3 ** (place / 2 + rng.random())))
         if place in (0, 2, 3, 5):
-            slots.append(change(offset=LONGEST_LEAD ** (next(leads) ** 2)))
+            slots.append(change(offset=LONGEST_LEAD ** (0.12 + 0.88 * next(leads) ** 2)))
     return slots
 
 

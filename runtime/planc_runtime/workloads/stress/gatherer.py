@@ -15,6 +15,7 @@ from random import Random
 from planc_runtime.workloads.fault_state import Disturbance, FaultReader
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.clumps import (
+    CHANGES,
     LONGEST_LEAD,
     Clump,
     ClumpSource,
@@ -128,13 +129,26 @@ class Gatherer:
         if coming is None or (at := coming.at) - now > _LONGEST_SAVING:
             return False
         if at not in self._before_faults:
-            drawn = draw_fault_clump(self._rng, self._clients, interrupts=coming.interrupts)
+            drawn = draw_fault_clump(
+                self._rng,
+                self._clients,
+                interrupts=coming.interrupts,
+                reads=self._generator.shapes is not CHANGES,
+            )
             self._before_faults = {at: deque(drawn[: self._most])}
         slots = self._before_faults[at]
-        duration = self._dispatcher.usual_duration(self._generator.interruptible) if slots else 0
+        duration = self._dispatcher.usual_duration(self._generator.interruptible)
         if not duration:
             return False
         left = at - now - LONGEST_LEAD * duration
+        if left <= interval + _JITTER:
+            self.flush()
+        if not slots:
+            # It would take the client of an operation that was saved for this moment.
+            is_in_the_way = left <= _JITTER and duration < 2 * interval
+            if is_in_the_way:
+                self._dispatcher.release(Turn(due, Slot(Clump())), at - now + interval / 2)
+            return is_in_the_way
         if self._spec.rate is None:
             is_needed = left <= self._spec.think
         elif left <= min(_LONGEST_HOLD, len(slots) * interval):

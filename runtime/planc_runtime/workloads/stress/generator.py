@@ -9,7 +9,7 @@ from functools import cached_property
 from planc_runtime.workloads.fault_rules import (
     FrozenKeys,
     HeldLock,
-    LateWrites,
+    LateWritesInClumps,
     RoundAmounts,
     SparedCounters,
 )
@@ -33,7 +33,7 @@ _MOST_UNREAD = 4
 
 
 class ClumpGenerator(OperationGenerator):
-    _URGENT_RULES = (UnreadChanges, LateWrites)
+    _URGENT_RULES = (UnreadChanges, LateWritesInClumps)
     _last_change: GeneratedOperation | None = None
 
     @cached_property
@@ -63,7 +63,7 @@ class ClumpGenerator(OperationGenerator):
         op = self._on_keys(kind, keys, process)
         is_rival = bool(keys and sent and slot.shares_key)
         if sent and not keys:
-            op = self._apart(op, sent)
+            op = self._apart(op, sent[::-1][: self._spec.keys.count - 1])
         elif sent and kind is sent[0][0] and "target" in kind.meaning.roles:
             op = reversed_transfer(sent[0], op) if self._rng.random() < 0.5 else op
         adjusted = self._adjusted(op, process, keeps_key=is_rival, meets_fault=slot.meets_fault)
@@ -126,7 +126,7 @@ class ClumpGenerator(OperationGenerator):
         if load_rules.UNREAD_CHANGES in moving and is_register:
             yield UnreadChanges(faults, self._substitute, keeps_unread=True)
         if load_rules.LATE_WRITES in moving and is_register:
-            yield LateWrites(clock, reads_again=True)
+            yield LateWritesInClumps(clock, reads_again=True)
         if load_rules.FROZEN_KEYS in moving:
             yield FrozenKeys(spec, faults)
         if load_rules.ROUND_AMOUNTS in spec.rules:
