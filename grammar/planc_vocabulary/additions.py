@@ -62,7 +62,7 @@ class Addition:
 
 
 def _reads_survivors(facts: Facts) -> bool:
-    return "linearizable" in facts.properties and bool(facts.faults)
+    return bool(facts.faults and facts.properties & {"linearizable", *SESSION_PROPERTIES})
 
 
 def _reads_back(facts: Facts, setup: Setup) -> bool:

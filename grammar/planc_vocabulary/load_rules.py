@@ -41,7 +41,7 @@ RESERVED_KEYS = LoadRule(
 FIRST_WRITE = LoadRule(
     "first write",
     "the first write goes to an extra key that is not written again",
-    lambda f: _restarts(f) and _checks(f, "linearizable", "set-total"),
+    lambda f: _restarts(f) and _checks(f, "linearizable", "set-total", *SESSION_PROPERTIES),
     is_evidence=True,
 )
 BACKLOG = LoadRule(

@@ -180,6 +180,7 @@ def test_the_verdict_and_its_reason(project, behaviour, body, verdict, words):
 
 def test_the_evidence_names_operations_outcomes_and_faults(project):
     body = f"run traffic for 3s {{ at 1s slow links of n1 by 20ms for 1s }}\n{PLACE} {ONCE} 1s"
+    body = f"stress off\n {body}"
 
     (expectation,) = run_plan(
         project, text_of("extras", "ships_refused", body)

@@ -50,7 +50,7 @@ CASES = {
         "healthy", f"restart n1\n{READY}\n run traffic for 1s\n{ONCE}", "passed", "10 of 10",
     ),
     "a crash after data": (
-        "healthy", f"run traffic for 3s {{ at 950ms crash n1 for 1s }}\n{ONCE}",
+        "healthy", f"stress off\n run traffic for 3s {{ at 950ms crash n1 for 1s }}\n{ONCE}",
         "passed", "10 from before a restart",
     ),
     "every second read": ("healthy", PRICE.format(2), "failed", "except in some reads"),

@@ -83,9 +83,11 @@ def _kept_data(fault: Fault, sessions: Sessions) -> bool:
         write = access.operation
         if access.writes and completion(write)[0] <= fault.start:
             newest[key] = max(newest.get(key, write), write, key=lambda each: each.invoked)
-    are_fresh = [
-        access.version is not None and not precedes(access.version, newest[key])
+    seen = [
+        (access.version, newest[key])
         for key, access in accesses
         if not access.writes and key in newest and access.operation.invoked >= fault.start
     ]
-    return bool(are_fresh) and all(are_fresh)
+    # A value that was written after the fault says nothing about the older data.
+    has_survivor = any(found and found.invoked < fault.start for found, _ in seen)
+    return has_survivor and all(found and not precedes(found, last) for found, last in seen)

@@ -49,7 +49,7 @@ class OverlapCheck:
         if contending and not count:
             reason = (
                 f"no two conflicting operations of {contending[0]} overlapped, so no race could "
-                "show: send more operations, with at least two `clients` in each of its `processes`"
+                "show: send more operations, with at least two `clients`"
             )
             return vacuous(verdict.wanted, reason, **{OVERLAPS: 0})
         measured = verdict.measured
