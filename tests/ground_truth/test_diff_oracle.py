@@ -82,7 +82,9 @@ GROUPS = {
         workload="rate 25/s\n mix $x",
     ),
     "operation": Group(
-        f"{CRASH}\n expect availability $x >= 60%", ("of write", "of read", ""), "writes_fail"
+        f"{RESTARTED} run traffic for 3s\n expect availability $x >= 60%",
+        ("of write", "of read", ""),
+        "writes_fail",
     ),
     "window": Group(
         f"{CRASH}\n expect p25 latency $x < 100ms",

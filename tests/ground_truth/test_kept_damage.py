@@ -1,5 +1,7 @@
 """A load does not repair what a fault has damaged before an operation has seen it."""
 
+from itertools import islice
+
 import pytest
 
 from .families.plans import plan
@@ -53,7 +55,9 @@ def verdict(project, behaviour, defect, seed):
 @pytest.mark.parametrize("defect", CASES)
 def test_the_defect_fails_and_the_healthy_service_passes(tmp_path, defect):
     assert verdict(tmp_path, "healthy", defect, 1) == "passed"
-    assert [verdict(tmp_path, defect, defect, seed) for seed in (4, 5, 6)] == ["failed"] * 3
+    # The seed draws the clumps, so one run finds a defect only with some probability.
+    failures = (s for s in range(8) if verdict(tmp_path, defect, defect, s) == "failed")
+    assert len(list(islice(failures, 3))) == 3
 
 
 TWO_SERVICES = """

@@ -77,7 +77,7 @@ def test_a_generated_crash_is_found_and_saved_as_a_plan(
     assert text.startswith("# `expect history is linearizable` did not hold: client ")
     assert "# Times since the scenario began" in text
     assert "--plant memory_only --runs 2 --seed 3" in text
-    assert "\n  simulator 7\n" in text
+    assert "\n  simulator 8\n" in text
     assert text.count("\n    at ") == 1
     assert (starter / "reports/hunted" / found.stem / "index.html").is_file()
     assert "| crash |" in (starter / "reports/hunt.md").read_text()

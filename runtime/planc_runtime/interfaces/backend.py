@@ -346,6 +346,12 @@ class ReportsUnsupported(Protocol):
 
 
 @runtime_checkable
+class SeedsHosts(Protocol):
+    def seed_host(self, name: str, stream: str) -> None:
+        """Draw the latencies of a host from a named stream, so that renaming it changes nothing."""
+
+
+@runtime_checkable
 class HasRemarks(Protocol):
     """A world that observes more about its nodes than the plan checks."""
 

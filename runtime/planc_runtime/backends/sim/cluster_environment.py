@@ -25,7 +25,6 @@ from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_vocabulary.io_steps import AT_STEP
-from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 CONTROLLER = "planc"
 """The name of the host that the scenario itself runs on."""
@@ -120,6 +119,10 @@ class SimWorld(FaultMixin, WatchedWorld):
     def node(self, placement: Placement) -> SimNode:
         return self._nodes[placement.name]
 
+    def seed_host(self, name: str, stream: str) -> None:
+        """See `SeedsHosts`."""
+        self.network.seed_names[name] = stream
+
     def host(self, name: str) -> contextvars.Context:
         """Return a context that runs on the named host, which is created on first use."""
         if name == CONTROLLER:
@@ -130,8 +133,6 @@ class SimWorld(FaultMixin, WatchedWorld):
         if name not in self._host_processes:
             index = len(self._host_processes)
             address = f"10.77.{200 + index // 250}.{index % 250 + 1}"
-            if self.loop.behaviour.version >= STRESS_RUNS:
-                self.network.seed_names[name] = address
             self._host_processes[name] = self._host_process(name, address)
             self.loop.processes.append(self._host_processes[name])
         process = self._host_processes[name]

@@ -38,7 +38,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import count_requests
-from planc_runtime.interfaces.backend import CanExec
+from planc_runtime.interfaces.backend import CanExec, SeedsHosts
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
@@ -257,13 +257,13 @@ class LoadRunner:
         clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
         endpoints = partial(self.client_factory.endpoints, listed=workload.nodes is not None)
         where = (endpoints if direct else self.client_factory.entrances)(client, nodes)
-        members = []
+        members, stream, world = [], self.policy.stream_of(workload), self.topology.world
         for position in range(spec.clients):
             name = f"client-{workload.name}-{position + 1}"
             self.topology.hosts[name] = None
-            members.append(
-                LoadClient(position, clients[position % parts], self.topology.world.host(name))
-            )
+            if isinstance(world, SeedsHosts):
+                world.seed_host(name, f"client-{stream}-{position + 1}")
+            members.append(LoadClient(position, clients[position % parts], world.host(name)))
         return LoadWorker(
             self.context,
             self.recorder,
@@ -274,7 +274,7 @@ class LoadRunner:
             self.oplog.values,
             self.oplog.processes,
             self.policy.plain,
-            self.policy.stream_of(workload),
+            stream,
         )
 
     def _processes(self, workload: Workload, clients: int) -> int:

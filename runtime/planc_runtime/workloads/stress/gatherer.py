@@ -62,8 +62,8 @@ class Gatherer:
         self._held: list[Turn] = []
         self._timer: asyncio.TimerHandle | None = None
         self._before_faults: dict[float, deque[Slot]] = {}
-        self._has_saved = False
-        self._fault_edges = self._beat = 0
+        self._has_saved = self._has_clumped = False
+        self._fault_edges, self._beat = faults().begun + faults().ended, 0
 
     def begin(self, now: float, end: float) -> None:
         self._end, self._calm_from = end, end - min(1.0, _CALM * (end - now))
@@ -76,11 +76,13 @@ class Gatherer:
         self._fault_edges = state.begun + state.ended
         hold = self._longest_hold(interval)
         coming = next((each for each in state.upcoming if now < each.at < self._end), None)
-        self._has_saved = not is_at_edge and self._save_for_fault(due, now, coming, interval)
+        # Faults and beats could take every operation of a slow load, so one clump comes first.
+        may_save = not is_at_edge and self._has_clumped
+        self._has_saved = may_save and self._save_for_fault(due, now, coming, interval)
         if self._has_saved:
             return
         is_urgent = is_at_edge or self._dispatcher.is_behind or now + interval >= self._calm_from
-        if not is_urgent and self._save_for_beat(due, now, min(interval, _LONGEST_HOLD)):
+        if may_save and not is_urgent and self._save_for_beat(due, now, interval):
             return
         if not self._slots:
             self._slots.extend(self._next_clump())
@@ -105,6 +107,7 @@ class Gatherer:
         for turn, successor in pairwise(held):
             turn.successor = successor
         if held:
+            self._has_clumped |= len(held) > 1 or self._clients == 1 or self._spec.rate is None
             self._dispatcher.release(held[0], delay)
 
     def _longest_hold(self, interval: float) -> float:
@@ -162,8 +165,10 @@ class Gatherer:
             )
         return is_needed
 
-    def _save_for_beat(self, due: float, now: float, longest: float) -> bool:
-        beat = math.ceil(now / _BEAT)
+    def _save_for_beat(self, due: float, now: float, interval: float) -> bool:
+        # A slow load skips beats, so that most of its operations remain for its own clumps.
+        every = 2 ** math.ceil(math.log2(max(1.0, 2.5 * interval / _BEAT)))
+        beat, longest = every * math.ceil(now / _BEAT / every), min(interval, _LONGEST_HOLD)
         if self._beats is None or beat == self._beat or beat * _BEAT - now > longest:
             return False
         self._beat, shared = beat, self._beats(beat)
