@@ -72,7 +72,8 @@ def compare(cell: Cell, project: Path) -> list[Comparison]:
     """Run a cell. Expectations whose truth is not defined in it are left out."""
     run = run_plan(project, cell.plan(), cell.seed, cell.family.backend, cell.family.files)
     summary, behaviour = run.summary, cell.family.behaviours[cell.behaviour]
-    reported = summary.expectations[-len(cell.rows()) :]
+    stated = [each for each in summary.expectations if each.kind != "not_serving"]
+    reported = stated[-len(cell.rows()) :]
     assert len(reported) == len(cell.rows()), f"{cell}: {summary.verdict}: {summary.because}"
     truths = [_truth(behaviour, quality, run.exposed) for _, quality in cell.rows()]
     found = [

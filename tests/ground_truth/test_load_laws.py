@@ -182,6 +182,8 @@ def test_reach_counts_the_operations_that_a_crash_met(tmp_path, pace, stress):
         ("serial", f"{DURABLE}\n expect max latency < 5ms", "failed", ["declared", "stress"]),
         ("sheds", "expect availability == 100%", "passed", ["declared", "stress"]),
         ("pool_of_errors", "expect availability == 100%", "passed", ["declared", "stress"]),
+        ("corrupts", "expect error rate < 1%", "failed", ["stress", "declared"]),
+        ("corrupts", LINEARIZABLE, "failed", ["stress", "declared"]),
         ("deadlocks", "expect availability == 100%", "failed", ["stress", "declared"]),
         ("sheds", "expect call api.size() has value == 120", "passed", ["declared", "stress"]),
         ("pool", "expect call api.size() has value == 120", "passed", ["declared", "stress"]),

@@ -253,7 +253,7 @@ def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[s
     A name that is imported from a module may itself be a module.
     """
     ancestors = [posixpath.dirname(path)]
-    while ancestors[-1]:
+    while ancestors[-1].strip("/"):
         ancestors.append(posixpath.dirname(ancestors[-1]))
     for dots, module, name in _imported(data):
         qualified_name = ".".join(filter(None, (module, name)))

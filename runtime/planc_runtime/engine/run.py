@@ -33,6 +33,12 @@ from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import STRESS_RUNS
 
+_DISCARDED = "discarded"
+_LEFTOVERS = (
+    "the declared run found data of the stress run, and was repeated with new keys; keep the "
+    "service's data in `{node.data}` to avoid that"
+)
+
 
 def run_scenario(
     declaration: ScenarioDeclaration, parameters: Mapping[str, Any], options: Options, test: Test
@@ -60,7 +66,13 @@ def run_scenario(
     if not _needs_declared_run(first, runs, options):
         return first.summary, folder
     set_aside(folder, Run.STRESS, alias_of(folder, options))
-    summary = join(first, run_once(config, parameters, new_summary()))
+    second = run_once(config, parameters, new_summary())
+    has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
+    if has_leftovers and second.summary.verdict is not ScenarioVerdict.PASSED:
+        set_aside(folder, _DISCARDED, alias_of(folder, options), keeping=Run.STRESS)
+        second = run_once(replace(config, fresh_keys=True), parameters, new_summary())
+        second.summary.remarks.insert(0, _LEFTOVERS)
+    summary = join(first, second)
     if summary.run is Run.STRESS:
         bring_forward(folder, Run.STRESS, Run.DECLARED)
     with writing(folder):
@@ -101,6 +113,8 @@ def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Opt
     if not stress.has_verdict or (was_aborted and notes.is_running_system):
         return False
     result = stress.binding_result(overloaded=notes.turned_away > 0)
+    if result is Result.FAILED and notes.is_running_system:
+        return False  # A second run would only measure the damage.
     # A hunt asks only whether its trial fails.
     is_trial = options.verdict_only or options.stop_at is not None
     if Run.DECLARED in runs or notes.is_partial:

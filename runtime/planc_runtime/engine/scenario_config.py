@@ -27,6 +27,8 @@ class ScenarioConfig:
     added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
     """The requests that planc has added in this run. Whatever sends one counts it here."""
     run: Run = Run.DECLARED
+    fresh_keys: bool = False
+    """True if the data of an earlier run has outlived its cluster."""
     pairs_only: bool = False
     """True if a stress run is repeated, because the service turned away its larger clumps."""
 

@@ -50,11 +50,11 @@ def reset_folder(folder: Path) -> None:
         (folder / "logs").mkdir(parents=True)
 
 
-def set_aside(folder: Path, name: str, alias: Path) -> None:
+def set_aside(folder: Path, name: str, alias: Path, keeping: str = "") -> None:
     """Move the files of a run into a subfolder. Both runs use the same paths while they run."""
     with writing(folder):
         alias.unlink(missing_ok=True)
-        _move_files(folder, folder / name)
+        _move_files(folder, folder / name, keeping)
         (folder / "logs").mkdir()
 
 

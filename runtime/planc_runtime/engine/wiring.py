@@ -116,7 +116,7 @@ def assemble(
     events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
     summary.added = config.added
     recorder = Recorder(config, summary, events, notes)
-    topology = Topology(world)
+    topology = Topology(world, has_earlier_data=config.fresh_keys)
     version = simulator_version(config.declaration, config.options)
     faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(version))
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1

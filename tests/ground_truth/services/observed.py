@@ -34,7 +34,9 @@ class Observed(Service):
             return Status(503)
         if self.has("pool_of_errors") and self.busy > 2:
             return Status(500)
-        self.is_stuck |= self.has("deadlocks") and self.busy > 2
+        self.is_stuck |= self.has("deadlocks", "corrupts") and self.busy > 2
+        if self.is_stuck and self.has("corrupts"):
+            return Status(500)
         if self.is_stuck:
             await asyncio.sleep(FOREVER)
         if self.has("serial"):

@@ -27,11 +27,12 @@ class Topology:
     """The hosts of clients, callers and mocks, in the order of their first use."""
     ready_at: dict[str, float] = field(default_factory=dict)
     """For each cluster, the time at which it and the clusters launched with it were ready."""
+    has_earlier_data: bool = False
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
 
     def __post_init__(self) -> None:
-        if isinstance(self.world, SharesData) and self.world.shares_data:
+        if self.has_earlier_data or (isinstance(self.world, SharesData) and self.world.shares_data):
             # It must not depend on the seed, because a replay needs fresh keys too.
             self.key_suffix = f"-{os.urandom(4).hex()}"
 

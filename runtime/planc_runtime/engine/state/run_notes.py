@@ -32,4 +32,5 @@ class RunNotes:
     """The operations of loads that ended with an error or a timeout before the first fault."""
     ends_in_outage: bool = False
     """True if the plan expects an outage at the end, or if the declared load itself causes one."""
+    began_with_data: bool = False
     is_running_system: bool = False

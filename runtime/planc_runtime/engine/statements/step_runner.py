@@ -211,7 +211,7 @@ class StepRunner:
             return
         verdict = await self._evaluator.evaluate_expectation(expectation, window)
         if verdict.result is Result.FAILED:
-            cause = "each error hit a request that overlapped another, and two requests were enough"
+            cause = "the errors began when requests overlapped, and the service turned none away"
             evidence = [cause, *verdict.evidence]
             verdict = replace(verdict, evidence=evidence, kind=ResultKind.RACE_ERRORS)
             text = f"expect {describe(expectation)}"

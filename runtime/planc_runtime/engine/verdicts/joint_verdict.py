@@ -113,19 +113,21 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
             e for e in summary.reach if e.condition not in counted
         ]
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stress.notes.remarks)))
-        if (errors := stress.notes.errors) and not declared.notes.errors:
-            [(error, _)] = errors.most_common(1)
-            summary.remarks.insert(
-                0,
-                f"only the stress run got errors without a fault, and no measure judges them: "
-                f"{errors.total():,}, mostly {error}",
-            )
     elif has_passed:
         busy = f" with {stress.notes.turned_away:,} requests turned away" if overloaded else ""
         because = stress.summary.because.partition("\n")[0]
         summary.remarks.insert(
             0, f"the declared run decided what the stress run could not{busy}: {because}"
         )
+    if (errors := stress.notes.errors) and not declared.notes.errors:
+        [(error, _)] = errors.most_common(1)
+        summary.remarks.insert(
+            0,
+            f"only the stress run got errors without a fault, and no measure judges them: "
+            f"{errors.total():,}, mostly {error}",
+        )
+    if declared.notes.is_running_system and not has_passed:
+        summary.because += "\nthe stress run had sent the same load to this system just before"
     return summary
 
 

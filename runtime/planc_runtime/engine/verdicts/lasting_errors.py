@@ -23,7 +23,9 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of, verb_of
 from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
@@ -84,7 +86,7 @@ class LastingErrors:
                     return
 
     async def check_load(self) -> None:
-        """Record a failure if a stress run has left an operation stuck, as a deadlock does."""
+        """Record a failure if a stress run has left an operation stuck, by a deadlock or damage."""
         notes, stuck = self.recorder.notes, [] if self.faults.all else self._stuck_requests()
         if self.recorder.summary.run is not Run.STRESS:
             notes.ends_in_outage |= bool(stuck)
@@ -93,8 +95,7 @@ class LastingErrors:
             began = self.phases.now()
             async for _ in self.follow_up.attempts():
                 reply = await self.follow_up.send(workload, node, request.f, request.args)
-                # A quota may last for hours.
-                if not reply.is_turned_away or reply.fields.get("status") in THROTTLED_STATUSES:
+                if not _is_stuck(reply):
                     break
             else:
                 notes.is_partial = True
@@ -109,14 +110,19 @@ class LastingErrors:
     def _stuck_requests(self) -> list[tuple[Workload, ClusterNode, Operation]]:
         """Return a late request of each kind that got no service."""
         stuck = []
-        busy = {e.name for block in self.phases.blocks for e in block.loads if e.turned_away}
-        for workload in (e for e in dict.fromkeys(self.phases.workloads) if e.name in busy):
+        loads = [each for block in self.phases.blocks for each in block.loads]
+        busy = {each.name for each in loads if each.turned_away}
+        failing = busy | {each.name for each in loads if each.outcomes[Outcome.OK] < each.sent}
+        for workload in (e for e in dict.fromkeys(self.phases.workloads) if e.name in failing):
             nodes = {each.name: each for each in self.follow_up.nodes(workload)}
             own = [o for o in self.oplog.history if o.workload == workload.name and o.node in nodes]
             for name, declared in workload.client.operations.items():
                 sent = [o for o in own if o.f == name and kind_of(o) != REQUEST]
                 failed = [o for o in sent[-_RECENT:] if not _works(workload, o, o.reply_class)]
-                if failed and declared.meaning.verb not in MAY_BLOCK:
+                # Single errors may be due to the arguments, and then a repeat fails too.
+                has_broken = len(failed) == _RECENT and any(o.served for o in own)
+                is_suspect = has_broken or (failed and workload.name in busy)
+                if is_suspect and declared.meaning.verb not in MAY_BLOCK:
                     stuck.append((workload, nodes[str(failed[-1].node)], failed[-1]))
         return stuck
 
@@ -211,6 +217,13 @@ class LastingErrors:
         self.recorder.record_expectation(None, TEXT, verdict, Concern.LIVENESS)
         # A location would replace the text with that of the scenario's first line.
         self.recorder.summary.expectations[-1].line = self.recorder.summary.line
+
+
+def _is_stuck(reply: Reply) -> bool:
+    """A quota may last for hours, so its refusal does not count."""
+    is_broken = reply.reply_class is ReplyClass.ERROR and not is_unauthorized(reply)
+    is_throttled = reply.fields.get("status") in THROTTLED_STATUSES
+    return (is_broken or reply.is_turned_away) and not is_throttled
 
 
 def _to_repeat(suspect: _Suspect) -> Iterator[list[Operation]]:

@@ -54,13 +54,15 @@ def count_errors(oplog: OperationLog, faults: ActiveFaults) -> Counter[str]:
 def has_only_race_errors(oplog: OperationLog, phases: RunPhases) -> bool:
     """Return whether requests broke each other, which no lack of capacity explains.
 
-    Nothing was refused or late, no request failed alone, and two were enough for a server error.
+    Nothing was refused or late, the first server error hit a request that overlapped another, and
+    some error needed at most two requests. A race may leave damage from which later ones suffer.
     """
     if any(load.turned_away for block in phases.blocks for load in block.loads):
         return False
     errors = _crowds(oplog.history, inf, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED})
     is_internal = all(o.outcome is Outcome.UNKNOWN for o, _ in errors)
-    return is_internal and min((size for _, size in errors), default=0) == 2
+    sizes = [size for _, size in errors]
+    return is_internal and bool(sizes) and min(sizes) <= 2 <= sizes[0]
 
 
 def _errors_of_crowds(history: History, before: float) -> list[float]:

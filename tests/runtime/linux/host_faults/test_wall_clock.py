@@ -234,6 +234,9 @@ def test_programs_may_end_while_their_clocks_are_set() -> None:
         try:
             clock = TreeClock(shell.pid)
             results: list[Any] = [clock.set((0, 0, 10**9)) for _ in range(300)]
+            # On a busy host, the shell may not have run at all so far.
+            while len(results) < 30_000 and not results[-1]["read"]:
+                results.append(clock.set((0, 0, 10**9)))
         finally:
             os.killpg(shell.pid, signal.SIGKILL)
 
