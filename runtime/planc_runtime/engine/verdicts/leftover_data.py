@@ -1,4 +1,4 @@
-"""Detection of data that a new cluster already had, as it does if it stores it outside its nodes."""
+"""Detection of data that a new cluster already has, because it is stored outside its nodes."""
 
 from __future__ import annotations
 
