@@ -2,7 +2,7 @@
 
 import pytest
 
-pytestmark = pytest.mark.system
+pytestmark = pytest.mark.process
 
 
 @pytest.mark.parametrize(("setting", "runs"), [("", 1), ("stress on", 2)])

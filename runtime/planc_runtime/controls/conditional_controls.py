@@ -14,8 +14,10 @@ from planc_runtime.controls.condition_gate import ANSWERS
 from planc_runtime.controls.detection_requirement_types import Requirements
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.operation_kinds import CONNECT, is_stream_event, kind_of
+from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import value_of
+from planc_vocabulary import scenario_runs
 from planc_vocabulary.controls.conditions import CONDITIONS, OVERLAP, RESTART, RETRY, SOMETIMES
 from planc_vocabulary.operation_verbs import READING_VERBS
 
@@ -39,12 +41,21 @@ def provoked_conditions(run: Run) -> dict[str, bool]:
         counts[each.condition] += each.count
     found = {SOMETIMES: True}
     if counts["overlap"] or ("overlap" in counts and any(_races(w, run) for w in run.workloads)):
-        found[OVERLAP] = counts["overlap"] > 0
+        found[OVERLAP] = counts["overlap"] > 0 or _has_other_stress_run(run)
     if counts["restarted"] or ("restarted" in counts and _restarts_under_load(run)):
         found[RESTART] = counts["restarted"] > 0
     if _has_retries(run):
         found[RETRY] = True
     return found
+
+
+def _has_other_stress_run(run: Run) -> bool:
+    """Return whether the defects that need an overlap are tried in a stress run, unlike this."""
+    declaration, world = run.declaration, run.world
+    is_default_on = not (isinstance(world, SharesData) and world.shares_data)
+    stress = is_default_on if declaration.stress is None else declaration.stress
+    runs = scenario_runs.runs_for(declaration.facts, stress=stress)
+    return run.summary.run is scenario_runs.Run.DECLARED and scenario_runs.Run.STRESS in runs
 
 
 def _races(workload: Workload, run: Run) -> bool:

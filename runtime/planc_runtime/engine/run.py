@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -29,6 +30,8 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.controls.argument_parser import parse_control
+from planc_vocabulary.controls.conditions import OVERLAP
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import STRESS_RUNS
@@ -55,9 +58,8 @@ def run_scenario(
     reset_folder(folder)
     # A control tests each check on the history of one run, which must therefore judge them all.
     has_controls = options.survey or options.control is not None
-    first = run_once(
-        replace(config, run=runs[-1] if has_controls else runs[0]), parameters, summary
-    )
+    run = runs[-1] if has_controls and not _needs_overlaps(options.control) else runs[0]
+    first = run_once(replace(config, run=run), parameters, summary)
     if first.summary.run is not Run.STRESS or has_controls or options.points is not None:
         return first.summary, folder
     if _may_be_overloaded(first):
@@ -78,6 +80,13 @@ def run_scenario(
     with writing(folder):
         summary.write(folder)
     return summary, folder
+
+
+def _needs_overlaps(control: str | None) -> bool:
+    # The run itself reports a malformed control.
+    with suppress(ValueError):
+        return control is not None and parse_control(control).when == OVERLAP
+    return False
 
 
 def _may_be_overloaded(stress: FinishedRun) -> bool:
