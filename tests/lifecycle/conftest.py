@@ -36,7 +36,7 @@ class Project:
         return summary
 
     def events(self, kind: str) -> list[dict[str, Any]]:
-        [log] = self.root.glob("reports/**/events.jsonl")
+        [log] = self.root.glob("reports/**/scenarios/*/events.jsonl")
         return [e for e in map(json.loads, log.read_text().splitlines()) if e["kind"] == kind]
 
     def times(self, node: str, state: str = "running") -> list[float]:

@@ -37,7 +37,7 @@ def test_an_abort_heals_everything_and_stops_the_load(
         [aborted] * len(summary.faults), abs=0.1
     )
     assert [each.text for each in summary.not_reached] == ["expect ready(web)"]
-    [history] = project.root.glob("reports/**/history.jsonl")
+    [history] = project.root.glob("reports/**/scenarios/*/history.jsonl")
     assert max(json.loads(e)["invoked"] for e in history.read_text().splitlines()) < aborted + 0.01
 
 

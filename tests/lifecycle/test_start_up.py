@@ -128,7 +128,7 @@ def test_the_timeline_tells_a_completed_job_from_a_crash(project: Project) -> No
         "cluster web { nodes 1 of app as web1; depends on schema completed }",
         "wait 1s; crash web1 for 1s; wait 2s; expect ready(web)",
     )
-    [log] = project.root.glob("reports/**/events.jsonl")
+    [log] = project.root.glob("reports/**/scenarios/*/events.jsonl")
     lanes = read_events(log.parent, summary).lanes
     assert {lane.node: [each.role for each in lane.displayed()] for lane in lanes} == {
         "n1": ["running", "completed"],

@@ -51,7 +51,7 @@ def test_a_mixed_state_can_be_completed_and_rolled_back(project: Project) -> Non
     )
     assert summary.verdict == "passed", summary.because
     assert len(project.times("n1")) == 2
-    [log] = project.root.glob("reports/**/events.jsonl")
+    [log] = project.root.glob("reports/**/scenarios/*/events.jsonl")
     lane = read_events(log.parent, summary).lane("n3")
     assert lane is not None
     assert [name for *_, name in lane.versions] == ["old", "new", "old"]

@@ -119,7 +119,7 @@ def _repeat_with_pairs(
 def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Options) -> bool:
     summary, notes = stress.summary, stress.notes
     was_aborted = any(each.kind is ResultKind.ABORTED for each in summary.expectations)
-    if not stress.has_verdict or (was_aborted and notes.is_running_system):
+    if not stress.has_verdict or (was_aborted and (notes.is_running_system or len(runs) == 1)):
         return False
     result = stress.binding_result(overloaded=notes.turned_away > 0)
     if result is Result.FAILED and notes.is_running_system:

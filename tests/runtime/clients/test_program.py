@@ -244,7 +244,7 @@ def test_faults_wait_for_a_program_that_starts_slowly(project: Path) -> None:
     [summary] = ran(
         project, PLAN.partition("run load")[0].replace("processes  2", "") + block, "local"
     )
-    [events] = project.glob("reports/**/events.jsonl")
+    [events] = project.glob("reports/**/scenarios/*/events.jsonl")
     kinds = [json.loads(line)["kind"] for line in events.read_text().splitlines()]
     assert kinds.index("workload") < kinds.index("fault"), summary.because
 

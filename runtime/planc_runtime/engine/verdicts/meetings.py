@@ -37,7 +37,7 @@ class Meetings:
         ]
         if starts:
             count = sum(
-                any(o.invoked < start < (o.completed or inf) for start in starts)
+                any(o.invoked < start <= (o.completed or inf) for start in starts)
                 for o in self._of_loads()
                 if kind_of(o) != REQUEST and not is_stream_event(o) and o.reply_class not in _UNSENT
             )
