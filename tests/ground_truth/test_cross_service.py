@@ -181,14 +181,13 @@ def test_the_verdict_and_its_reason(project, behaviour, body, verdict, words):
 def test_the_evidence_names_operations_outcomes_and_faults(project):
     body = f"run traffic for 3s {{ at 1s slow links of n1 by 20ms for 1s }}\n{PLACE} {ONCE} 1s"
 
-    (expectation,) = run_plan(
-        project, text_of("extras", "ships_refused", body)
-    ).summary.expectations
+    summary = run_plan(project, text_of("extras", "ships_refused", body)).summary
 
+    (expectation,), (fault,) = summary.expectations, summary.faults
     operations = expectation.data["evidence"]["operations"]
     assert expectation.data["violations"]["refused but present"] == len(operations) == 60 // 7
     for line, each in zip(expectation.evidence, operations, strict=True):
         assert line.startswith("refused but present (1 row at ")
         assert f"sent to n1 at {each['start']:.3f} s, refused (409) at {each['end']:.3f} s" in line
         is_during = "during `slow links of n1 by 20ms for 1s`" in line
-        assert is_during == (each["end"] > 1.0 and each["start"] < 2.0)
+        assert is_during == (each["end"] > fault.start and each["start"] < fault.end)
