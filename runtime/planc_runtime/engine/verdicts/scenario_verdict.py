@@ -26,7 +26,6 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
-from planc_runtime.engine.verdicts.leftover_data import began_with_data
 from planc_runtime.engine.verdicts.load_errors import count_errors, count_turned_away
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
@@ -393,6 +392,9 @@ class ScenarioOutcome:
         self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
         self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         if self.topology.world.real_time and not self.topology.key_suffix:
+            # Imported late, because a simulation does not need it.
+            from planc_runtime.engine.verdicts.leftover_data import began_with_data
+
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
         summary.remarks += self.recorder.notes.remarks
         summary.duration = self.phases.now()
