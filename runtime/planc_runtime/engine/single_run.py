@@ -103,7 +103,11 @@ def run_once(
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
                 coverage.store()
-    return FinishedRun(ScenarioSummary.read(folder) if redactor else summary, notes)
+    if not redactor:
+        return FinishedRun(summary, notes)
+    # The joint summary quotes these errors, and is written after the folder has been redacted.
+    notes.errors = Counter(redactor.data(list(notes.errors.elements())))
+    return FinishedRun(ScenarioSummary.read(folder), notes)
 
 
 def _kinds_at_points(options: Options) -> set[str]:
