@@ -12,6 +12,7 @@ from typing import Any, NoReturn
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_vocabulary.limits import STRETCH, Limit
+from planc_vocabulary.platform_support import BACKENDS
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENT_FORMATS = ("json", "gitlab", "sarif")
@@ -111,8 +112,6 @@ class Parser(argparse.ArgumentParser):
     def backend(
         self, help: str = "the backend (default: from planc.yaml, else sim; docker for Compose)"
     ) -> None:
-        from planc.vocabulary.backends import BACKENDS
-
         metavar = "|".join((*BACKENDS, "..."))
         self.option("--on", type=backend_name, metavar=metavar, help=help)
 
@@ -154,8 +153,6 @@ def require_opt_in(backends: Collection[str], hosts: Collection[str]) -> None:
 
 def backend_name(word: str) -> str:
     """Parse the name of a built-in backend, or of one that an installed package provides."""
-    from planc.vocabulary.backends import BACKENDS
-
     if word in BACKENDS:
         return word
     from planc.vocabulary.backends.plugins import plugin_backends

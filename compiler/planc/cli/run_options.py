@@ -13,7 +13,6 @@ from planc.cli.arguments import Parser, expression, factor, one_of, require_opt_
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_vocabulary import limits
-from planc_vocabulary.controls.argument_parser import parse_control
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.planted_bug_option import AddPlant
 from planc_vocabulary.severities import SEVERITIES
@@ -69,6 +68,8 @@ def _control(text: str) -> str:
     if name not in CONTROLS:
         known = f"the controls are {', '.join(CONTROLS)}"
         raise UsageError(f"there is no control `{name}`", suggestion(name, list(CONTROLS), known))
+    from planc_vocabulary.controls.argument_parser import parse_control
+
     try:
         return str(parse_control(text))
     except ValueError as error:

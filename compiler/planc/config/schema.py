@@ -20,7 +20,13 @@ class Section(BaseModel):
     """Base class that rejects unknown keys and does not coerce types."""
 
     model_config = ConfigDict(
-        extra="forbid", strict=True, alias_generator=_hyphens, frozen=True, validate_by_name=False
+        extra="forbid",
+        strict=True,
+        alias_generator=_hyphens,
+        frozen=True,
+        validate_by_name=False,
+        # A command uses few of the sections, so each is compiled on first use.
+        defer_build=True,
     )
 
 
@@ -203,10 +209,10 @@ class File(RunSettings):
     backend: NonEmptyString = "sim"
     pytest: Literal["project", "isolated"] = "project"
     backends: dict[NonEmptyString, dict[str, Any]] = Field(default_factory=dict)
-    lint: Lint = Lint()
-    hunt: HuntSettings = HuntSettings()
-    budget: BudgetSettings = BudgetSettings()
-    compose: ComposeSettings = ComposeSettings()
+    lint: Lint = Field(default_factory=Lint)
+    hunt: HuntSettings = Field(default_factory=HuntSettings)
+    budget: BudgetSettings = Field(default_factory=BudgetSettings)
+    compose: ComposeSettings = Field(default_factory=ComposeSettings)
     removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
     """Deleted plans or plan directories, each with the reason for deleting it."""
     weaker: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)

@@ -16,7 +16,7 @@ from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.controls.conditional_controls import provoked_conditions, with_conditions
 from planc_runtime.controls.controls_for_conditions import CallLog, LoggedCall
 from planc_runtime.controls.controls_for_properties import Derivation, property_of
-from planc_runtime.controls.defects import DEFECTS
+from planc_runtime.controls.defects.base import Defect
 from planc_runtime.controls.interception import (
     ORIGIN,
     InterceptedConnection,
@@ -47,8 +47,12 @@ class Controller:
     def __init__(self, run: Run, control: str | None, *, survey: bool) -> None:
         self._run = run
         self._enabled = survey or control is not None
-        settings = None if control is None else parse_control(control)
-        self._defect = None if settings is None else DEFECTS[settings.name](settings, run)
+        self._defect: Defect | None = None
+        if control is not None:
+            from planc_runtime.controls.defects.registry import DEFECTS
+
+            settings = parse_control(control)
+            self._defect = DEFECTS[settings.name](settings, run)
         self._survey = survey
         self._log = CallLog()
         self._checks: list[Check] = []

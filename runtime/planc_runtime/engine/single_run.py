@@ -38,7 +38,6 @@ from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
@@ -114,6 +113,8 @@ def _kinds_at_points(options: Options) -> set[str]:
     """Return what the nodes must be instrumented for, although the plan does not mention it."""
     if options.points is None:
         return set()
+    from planc_runtime.results.failure_points import Exploration
+
     return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
 
 

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from random import SystemRandom
+from typing import TYPE_CHECKING
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
@@ -84,7 +85,6 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.convergence_retries import Convergence
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
-from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
@@ -107,6 +107,9 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.simulator_versions import STRESS_RUNS, heals_by_node
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 
 
 def assemble(
@@ -230,9 +233,14 @@ def assemble(
     sources = SourceReader(fanout, executor, config.added)
     replicas = ReplicaFinder(topology, context, faults, client_factory, default_cluster)
     simulator = simulator_version(config.declaration, config.options)
-    cross_service_checks = CrossServiceChecks(
-        context, oplog, phases, faults, overload, sources, replicas, simulator
-    )
+
+    def cross_service_checks() -> CrossServiceChecks:
+        from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+
+        return CrossServiceChecks(
+            context, oplog, phases, faults, overload, sources, replicas, simulator
+        )
+
     overlap_check = OverlapCheck(oplog, phases)
     evaluator = ExpectationEvaluator(
         context,
@@ -384,11 +392,11 @@ def assemble(
         from planc_runtime.engine.points.trial_loop import TrialLoop
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
-        interpreter_of = partial(TrialLoop, probe, recovery, cross_service_checks)
+        interpreter_of = partial(TrialLoop, probe, recovery, cross_service_checks())
     elif config.options.quick_until is not None:
         from planc_runtime.engine.points.quick_checks import QuickChecks
 
-        interpreter_of = partial(QuickChecks, cross_service_checks)
+        interpreter_of = partial(QuickChecks, cross_service_checks())
     interpreter = interpreter_of(
         config,
         context,

@@ -17,7 +17,6 @@ from typing import Any, Protocol
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.bytecode_facts import facts_of, result_is_assigned
 from planc_runtime.plan.compound_expr import Items
 from planc_runtime.plan.entities import (
     Client,
@@ -72,12 +71,20 @@ class ScenarioDeclaration:
 
     @cached_property
     def facts(self) -> Facts:
+        if self.stated_facts is not None:
+            return self.stated_facts
+        from planc_runtime.plan.bytecode_facts import facts_of
+
         # Not at import time, because a hand-written body may use names that are defined below it.
-        return self.stated_facts or facts_of(self.body)
+        return facts_of(self.body)
 
     def must_succeed(self, may_fail: bool) -> bool:
         """Return whether a failed step ends the scenario. Only the step's method may call this."""
-        return not (may_fail or (self.stated_facts is None and result_is_assigned(depth=3)))
+        if may_fail or self.stated_facts is not None:
+            return not may_fail
+        from planc_runtime.plan.bytecode_facts import result_is_assigned
+
+        return not result_is_assigned(depth=3)
 
     @property
     def function(self) -> str:

@@ -6,7 +6,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.plan.bytecode_facts import inferred_requirements
 from planc_runtime.plan.entities import Client
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
@@ -46,4 +45,8 @@ def needs_of(facts: Facts) -> tuple[str, ...]:
 def requirements_of(body: Callable[..., Any]) -> ScenarioRequirements:
     """Return the declared or inferred requirements of a scenario's body."""
     declared: Callable[[], ScenarioRequirements] | None = getattr(body, _ATTRIBUTE, None)
-    return declared() if declared else ScenarioRequirements(*inferred_requirements(body))
+    if declared:
+        return declared()
+    from planc_runtime.plan.bytecode_facts import inferred_requirements
+
+    return ScenarioRequirements(*inferred_requirements(body))

@@ -12,7 +12,6 @@ from pathlib import Path
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.report import html, junit, markdown, summary_json, trend_store
 from planc_runtime.report.code_coverage import RunCoverage, collect_coverage
-from planc_runtime.report.coverage_files import write_coverage
 from planc_runtime.report.coverage_table import coverage_table
 from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
@@ -73,6 +72,8 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
     code = coverage_table(coverage, gates) if coverage else None
     with explain_write_errors(reports):
         if coverage is not None and code is not None:
+            from planc_runtime.report.coverage_files import write_coverage
+
             write_coverage(run, coverage)
             write_whole(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
         measured = coverage.plans if coverage else {}

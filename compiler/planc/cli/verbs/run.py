@@ -29,7 +29,6 @@ from planc.cli.run_options import (
     split,
 )
 from planc.cli.run_profiles import choose, complete, gates_of
-from planc.diagnostics import Severity
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
 from planc.gates.evaluation import evaluate, exit_status
@@ -425,6 +424,8 @@ def _terminal(options: argparse.Namespace) -> Terminal | None:
 
 
 def _report_errors(result: Result, project: Project, reports: Path) -> None:
+    from planc.diagnostics import Severity
+
     errors = (each for each in result.diagnostics if each.severity is Severity.ERROR)
     paths = dict.fromkeys(each.span.path for each in errors)
     plans = [key_of(plan.path) for plan in result.plans]

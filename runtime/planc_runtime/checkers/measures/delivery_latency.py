@@ -11,7 +11,6 @@ from planc_runtime.checkers.measures.measurement import Measurement, no_measurem
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import in_window
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.checkers.stream_delivery import interrupted, never_connected
 from planc_runtime.checkers.subscriptions import Subscription, subscriptions
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -20,6 +19,8 @@ from planc_runtime.interfaces.reply_class import ReplyClass
 @per_window("delivery latency", default_stat="mean", counts_refusals=False)
 def _delivery_latency(inputs: MeasureInput) -> Measurement:
     found, _ = subscriptions(inputs.shared.operations)
+    from planc_runtime.checkers.stream_delivery import interrupted, never_connected
+
     if reason := never_connected(found) if found else "add `subscribers` to the workload":
         return no_measurement("s", f"no delivery could be timed: {reason}")
     if reason := interrupted(found):

@@ -27,7 +27,6 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.form_submission import is_submitted
-from planc_runtime.engine.calls.sql_interleaving_runner import play
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
@@ -331,6 +330,8 @@ class CallExecutor:
         nodes = self._client_factory.endpoints(client, await self._nodes(client, None))
         primaries = (each for each in nodes if not (each.is_replica and each.is_replica()))
         destination = next(primaries, nodes[0])
+        from planc_runtime.engine.calls.sql_interleaving_runner import play
+
         played = play(schedule, spec, destination, self._context, level=level, showing=showing)
         return await self.as_tester(played)
 

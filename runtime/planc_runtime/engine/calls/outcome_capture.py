@@ -8,7 +8,6 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.clients.error_hints import suggest_fix
-from planc_runtime.clients.sql import is_syntax_error
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
 from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
 from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
@@ -49,6 +48,8 @@ async def ending_of(
             or any(each.has_fired for each in faults.armed.all)
         ):
             await evidence.wait_for_exit()
+
+    from planc_runtime.clients.sql import is_syntax_error
 
     try:
         match step.kind:

@@ -11,7 +11,6 @@ from typing import Any
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.credentials import command_of, environment_of
 from planc_runtime.clients.http_auth import Login, TokenAuthTransport
-from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
@@ -22,7 +21,6 @@ from planc_runtime.engine.clients.prepared_requests import (
     protocol_request_builder,
     redis_encoder,
 )
-from planc_runtime.engine.clients.program_binding import program_transport
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -122,6 +120,8 @@ class ClientFactory:
     ) -> Callable[[clients.ClientSpec], Any] | None:
         """Return the factory of the client's transport, or None for its protocol's default."""
         if client.program is not None:
+            from planc_runtime.engine.clients.program_binding import program_transport
+
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None:
             return partial(TokenAuthTransport, login=self._login(client, host))
@@ -129,6 +129,8 @@ class ClientFactory:
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
         )
         if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
+            from planc_runtime.clients.redis import RedisTransport
+
             return partial(RedisTransport, cluster=True)
         return None
 

@@ -11,11 +11,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.spec import ClientSpec
-from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -25,8 +24,6 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
-from planc_runtime.engine.usercode.remote_transport import RemoteTransport
-from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
 from planc_runtime.errors import CannotRun, NotSupported, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
@@ -36,6 +33,9 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.program_lookup import install_module
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
 
 _WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
@@ -164,12 +164,16 @@ class UserCode:
             methods = [name for name, each in spec.operations.items() if each.flow is None]
             return replace(spec, python=load_client(reference, folders, methods))
         worker = partial(self._worker, host, part)
+        from planc_runtime.engine.usercode.remote_transport import RemoteTransport
+
         if spec.over != "sql":
             return replace(
                 spec,
                 transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), worker),
             )
         worker = partial(self._worker_with, reference, folders, host, part)
+        from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
+
         return replace(
             spec,
             driver=reference.partition(":")[0],
@@ -209,6 +213,8 @@ class UserCode:
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
         log = self._config.folder.absolute() / "logs" / f"python-of-{name}.log"
+        from planc_runtime.engine.usercode.worker_client import WorkerClient
+
         worker = WorkerClient(
             name,
             log,

@@ -4,9 +4,10 @@ condition.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
@@ -22,7 +23,6 @@ from planc_runtime.engine.temporal_condition_evaluator import (
 )
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
-from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
@@ -46,6 +46,9 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Binary, Expr, describe
 
+if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+
 
 @dataclass(frozen=True, slots=True)
 class ExpectationEvaluator:
@@ -62,7 +65,7 @@ class ExpectationEvaluator:
     overload_check: OverloadCheck
     measure_checks: MeasureChecks
     baselines: Baselines
-    cross_service_checks: CrossServiceChecks
+    cross_service_checks: Callable[[], CrossServiceChecks]
     overlap_check: OverlapCheck
 
     async def evaluate_expectation(self, expectation: Any, window: Window | None) -> Verdict:
@@ -77,7 +80,7 @@ class ExpectationEvaluator:
                 verdict = await self.history_checks.acknowledged_writes(expectation)
                 return verdict if expectation.lost else self.overlap_check.exposed(verdict, None)
             case Appears() | Agrees():
-                return await self.cross_service_checks.check(expectation)
+                return await self.cross_service_checks().check(expectation)
             case IllegalRefused():
                 return self._illegal()
             case Near():
