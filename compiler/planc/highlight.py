@@ -23,6 +23,7 @@ from pygments.token import (
 )
 
 from planc_grammar.keywords import load_keywords
+from planc_grammar.terminal_sets import REQUIREMENT_ID
 from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 
 _KEYWORDS = load_keywords()
@@ -67,7 +68,7 @@ class PlanLexer(RegexLexer):
                 r"^([ \t]*)(let)([ \t]+)([A-Za-z_]\w*)(?=[ \t]*=)",
                 _groups(Whitespace, Keyword.Declaration, Whitespace, Name.Variable),
             ),
-            (r"^([ \t]*)(covers|catches|tags)([ \t]+)(?=[A-Za-z_])",
+            (r"^([ \t]*)(covers|catches|tags)([ \t]+)(?=[\w#\"])",
              _groups(Whitespace, Keyword.Reserved, Whitespace), "ids"),
             (
                 r"^([ \t]*)(mix|ports)([ \t]+)(?=[A-Za-z_])",
@@ -85,7 +86,8 @@ class PlanLexer(RegexLexer):
             include("values"),
         ],
         "ids": [
-            (r"[A-Za-z_]\w*(?:-\w+)*", Name.Label),
+            (REQUIREMENT_ID, Name.Label),
+            (r'"(?!"")', String, "text"),
             (r",[ \t]*\n?", Punctuation),
             (r"[ \t]+", Whitespace),
             default("#pop"),

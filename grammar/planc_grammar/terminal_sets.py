@@ -1,4 +1,4 @@
-"""Sets of terminal names that the parser and the formatter share."""
+"""Facts about terminals that the parser, the formatter and the highlighters share."""
 
 from __future__ import annotations
 
@@ -13,3 +13,6 @@ SOFT_NAMES = kinds(
     " REACHED"
 )
 """Keywords that start an expectation and are names elsewhere. See the rule `soft_name`."""
+
+REQUIREMENT_ID = r"\w+(?:[-./:]\w+)*(?:#\d+)?|#\d+(?![ \t]*\w)"
+"""An ID that needs no quotes after `covers`. Before further words, `#1` starts a comment."""

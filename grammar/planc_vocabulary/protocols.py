@@ -24,7 +24,7 @@ class Protocol:
     actions: tuple[str, ...]
     """The request forms that an operation can have. "" is an operation without a request."""
     answer: tuple[str, ...]
-    """The response fields that `returns`, `fails when` and `unknown when` can use."""
+    """The fields of a response, wherever a plan reads one. The first is its data."""
     transport: str = ""
     """The transport class as `module:Class`. It is empty for a plug-in."""
     needs_port: bool = False
@@ -50,7 +50,7 @@ PROTOCOLS: dict[str, Protocol] = {
     protocol.name: protocol
     for protocol in (
         Protocol("http", "a request", 'read(k) GET "/{k}"', ("http",),
-                 ("json", "text", "headers", "code"),
+                 ("json", "text", "headers", "code", "status"),
                  "planc_runtime.clients.http:HttpTransport", needs_port=True),
         Protocol("sse", "a request for a stream", 'feed(k) GET "/events/{k}" returns json.value',
                  ("http",), ("json", "text", "event", "id"),
@@ -64,7 +64,8 @@ PROTOCOLS: dict[str, Protocol] = {
                  error_codes=rf"{_HTTP_STATUS}|[A-Z][A-Z0-9_]+"),
         Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",), ("reply",),
                  "planc_runtime.clients.tcp_lines:LineTransport", needs_port=True),
-        Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",), ("output", "exit"),
+        Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",),
+                 ("output", "exit", "errors"),
                  "planc_runtime.clients.command_transport:CommandTransport"),
         # The codes are SQLSTATEs, their classes, and codes such as 1213 or SQLITE_BUSY.
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',

@@ -627,7 +627,7 @@ module.exports = grammar({
       $._statement,
     ),
 
-    ids_covers: $ => seq('covers', $.ids),
+    ids_covers: $ => seq('covers', $.requirements),
 
     ids_catches: $ => seq('catches', $.ids),
 
@@ -1430,6 +1430,15 @@ module.exports = grammar({
 
     ids: $ => list($.id),
 
+    requirements: $ => list($._requirement),
+
+    _requirement: $ => choice(
+      $.requirement_id,
+      $.text,
+    ),
+
+    requirement_id: $ => $._requirement_token,
+
     // --- tokens ---
 
     _word: $ => /[A-Za-z_][A-Za-z0-9_]*/,
@@ -1438,6 +1447,15 @@ module.exports = grammar({
 
     // An ID such as con-failover.
     id: $ => seq($._word, repeat(seq(token.immediate('-'), token.immediate(/[A-Za-z0-9_]+/)))),
+
+    // The precedence keeps #12 from starting a comment.
+    _requirement_token: $ => choice(
+      seq(
+        choice($._word, /\d\w*/),
+        optional(token.immediate(prec(1, /([-.\/:]\w+|#\d+)+/))),
+      ),
+      token(prec(1, /#\d+/)),
+    ),
 
     number: $ => /\d[\d_]*(\.\d+)?/,
 

@@ -227,7 +227,7 @@ def test_removed_rows_still_count(tmp_path: Path) -> None:
     [gate] = evaluate(wanted, looked)
     assert (gate.verdict, gate.measured) == (GateVerdict.FAILED, "25 %, 1 of 4 rows")
     assert gate.details == [
-        "4.1: `covers` cannot name it: use only letters, digits, `_` and single `-`",
+        "4.1: no scenario covers it",
         "b: did not run",
         "c: it was removed from rows.yaml at main",
     ]

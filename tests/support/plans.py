@@ -50,6 +50,7 @@ def literals() -> SearchStrategy[str]:
 
 _SAMPLES: dict[str, list[str]] = {
     "NAME": ["foo", "bar", "baz2", "store_x", "Camel", "_under", "n1"],
+    "REQUIREMENT": ["PROJ-123", "4.1.2", "#12", "team/shop#12"],
     "DASHED": ["con-linear", "foo", "a-b-c2"],
     "NUMBER": ["0", "3", "2.5", "1_000"],
     "QUANTITY": ["5s", "50ms", "95%", "100/s", "64KiB", "1Mbit/s", "1.5h"],

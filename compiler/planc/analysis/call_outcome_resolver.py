@@ -7,15 +7,14 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.call_resolver import (
     EXEC_RESULT,
-    EXEC_TYPES,
     HTTP_RESULT,
-    HTTP_TYPES,
+    RESPONSE_FIELD_TYPES,
     CallResolver,
+    visible_fields,
 )
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.protocols import get_protocol
 
 _OUTCOME_FIELDS = ("outcome", "error")
 
@@ -41,28 +40,23 @@ def resolve_condition(
         has = condition(
             calls.resolver,
             node.has,
-            scope.inner(_response_fields(calls, resolved)),
+            scope.inner(_response_fields(calls, resolved, scope)),
             "the condition after `has`",
         )
     return m.CallOutcome(span=node.span, call=resolved, form=node.form, has=has)
 
 
-def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
+def _response_fields(calls: CallResolver, resolved: m.Call, scope: Scope) -> dict[str, Local]:
     """Return the fields of a call's response."""
     types: dict[str, str] = {}
     names: tuple[str, ...] = ()
     match resolved:
         case m.HttpCall():
-            names, types = (*HTTP_RESULT, "code", "error"), HTTP_TYPES
+            names, types = (*HTTP_RESULT, "error"), RESPONSE_FIELD_TYPES
         case m.ExecCall():
-            names, types = EXEC_RESULT, EXEC_TYPES
+            names, types = EXEC_RESULT, RESPONSE_FIELD_TYPES
         case m.ClientCall():
-            client = calls.resolver.names.model(resolved.client.key)
-            protocol_fields = (
-                get_protocol(client.over, client.program).answer
-                if isinstance(client, m.Client)
-                else ()
-            )
+            protocol_fields = visible_fields(scope, calls.response_fields(resolved))
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *protocol_fields)
     return {name: Local("word", types.get(name, "any")) for name in names}

@@ -15,24 +15,30 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import HTTP_METHODS
 from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
-from planc_vocabulary.protocols import get_protocol
+from planc_vocabulary.protocols import PROTOCOLS, get_protocol
 
-HTTP_RESULT = ("status", "headers", "json", "text", "latency")
-EXEC_RESULT = ("exit", "output", "errors")
-HTTP_TYPES = {"status": "number", "text": "text"}
-EXEC_TYPES = {"exit": "number", "output": "text", "errors": "text"}
-_RESPONSE_FIELD_TYPES = {
-    "text": "text", "output": "text", "code": "number", "exit": "number", "changed": "number",
-}  # fmt: skip
+HTTP_RESULT = (*PROTOCOLS["http"].answer, "latency")
+EXEC_RESULT = PROTOCOLS["exec"].answer
+RESPONSE_FIELD_TYPES = {
+    **dict.fromkeys(("text", "output", "errors"), "text"),
+    **dict.fromkeys(("status", "code", "exit", "changed"), "number"),
+}
+_HIDDEN_BY_PLAN = ("status", "errors")
+"""The fields that a name of the plan hides, because plans use these words for their own values."""
 
 
 def with_words(scope: Scope, words: tuple[str, ...], texts: tuple[str, ...] = ()) -> Scope:
     """Add the fields of a response to a scope. Those in `texts` are strings in this protocol."""
+    words = visible_fields(scope, words)
     return scope.inner({w: Local("word", "text" if w in texts else _type_of(w)) for w in words})
 
 
+def visible_fields(scope: Scope, words: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(w for w in words if not (w in _HIDDEN_BY_PLAN and scope.declares(w)))
+
+
 def _type_of(word: str) -> str:
-    return _RESPONSE_FIELD_TYPES.get(word, "any")
+    return RESPONSE_FIELD_TYPES.get(word, "any")
 
 
 class CallResolver:
@@ -69,13 +75,20 @@ class CallResolver:
         """Return the local variable that `let x = CALL` defines."""
         match node:
             case n.HttpCall():
-                return Local("variable", "any", node.span, HTTP_RESULT, types=HTTP_TYPES)
+                return Local("variable", "any", node.span, HTTP_RESULT, types=RESPONSE_FIELD_TYPES)
             case n.ExecCall():
-                return Local("variable", "any", node.span, EXEC_RESULT, types=EXEC_TYPES)
+                return Local("variable", "any", node.span, EXEC_RESULT, types=RESPONSE_FIELD_TYPES)
         if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
             operation_name = f"{resolved.client.name}.{resolved.operation}"
-            return Local("variable", "nothing", node.span, what=operation_name)
+            types = dict.fromkeys(self.response_fields(resolved), "any")
+            return Local("variable", "nothing", node.span, what=operation_name, types=types)
         return Local("variable", "any", node.span)
+
+    def response_fields(self, call: m.ClientCall) -> tuple[str, ...]:
+        client = self.resolver.names.model(call.client.key)
+        if not isinstance(client, m.Client):
+            return ()
+        return get_protocol(client.over, client.program).answer
 
     def returns_nothing(self, call: m.ClientCall) -> bool:
         """Return whether an operation has no return value. Python clients may always return one."""

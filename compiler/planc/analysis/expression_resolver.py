@@ -156,16 +156,21 @@ class ExpressionResolver(ResolverBase):
         return m.Element(span=span, type="any", value=owner, index=resolved_index)
 
     def record(
-        self, span: Span, fields: tuple[tuple[str, n.Expr], ...], scope: Scope
+        self, span: Span, fields: tuple[tuple[str | n.Text, n.Expr], ...], scope: Scope
     ) -> m.Expression:
         seen: set[str] = set()
         for key, value in fields:
+            if not isinstance(key, str):
+                continue
             if key in seen:
                 self.problems.report(
                     "duplicate-field", value.span, f"the record has two fields named `{key}`"
                 )
             seen.add(key)
-        resolved = tuple((key, self.analyse(value, scope)) for key, value in fields)
+        resolved = tuple(
+            (key if isinstance(key, str) else self.template(key, scope), self.analyse(value, scope))
+            for key, value in fields
+        )
         return m.RecordOf(span=span, type="record", fields=resolved)
 
     def interval(self, span: Span, low: n.Expr, high: n.Expr, scope: Scope) -> m.Expression:

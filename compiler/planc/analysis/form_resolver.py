@@ -52,8 +52,9 @@ def _part(resolver: ExpressionResolver, value: m.Expression) -> m.Expression:
         return value.changed(items=tuple(_part(resolver, each) for each in value.items))
     if not isinstance(value, m.RecordOf):
         return value
-    fields = dict(value.fields)
-    if not fields.keys() <= set(_FILE_FIELDS) or ("content" in fields) == ("file" in fields):
+    fields = value.named_fields()
+    has_others = value.computed_names() or not fields.keys() <= set(_FILE_FIELDS)
+    if has_others or ("content" in fields) == ("file" in fields):
         resolver.problems.report(
             "bad-form",
             value.span,

@@ -35,6 +35,9 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
         if owner.id == "env" and not (local or scope.owners("env") or scope.file.find("env")):
             name = m.Constant(span=name_span(node), type="text", value=node.name)
             return m.Apply(span=node.span, type="text", function="env", arguments=(name,))
+        if local is not None and node.name in local.types and local.type == "nothing":
+            result = resolver.analyse(owner, scope)
+            return m.Member(span=node.span, type="any", value=result, field=node.name)
         if local is not None and local.fields is not None and node.name not in local.fields:
             what = local.what or "field"
             message = f"there is no {what} `{node.name}`"

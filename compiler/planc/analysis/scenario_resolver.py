@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -22,7 +21,6 @@ from planc.vocabulary import BACKENDS, SEVERITIES
 from planc.vocabulary.backends.plugins import plugin_backends
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
 
-_CATALOGUE_ROW_NAME = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
@@ -168,12 +166,12 @@ class _ScenarioResolver:
     def covers(self) -> tuple[str, ...]:
         names = self.body.ids("covers")
         for name in names:
-            if not _CATALOGUE_ROW_NAME.fullmatch(name.id):
+            if not (name.id.strip() and name.id.isprintable()):
                 self.problems.report(
                     "bad-cover",
                     name.span,
-                    f"`{name.id}` is not a valid name for a catalogue row",
-                    help="row names are words joined by dashes, such as con-failover",
+                    "an ID must be one line of plain text",
+                    help="write the ID as your tracker does, such as `covers PROJ-123`",
                 )
         return tuple(name.id for name in names)
 

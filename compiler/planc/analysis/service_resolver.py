@@ -19,6 +19,7 @@ from planc.analysis.settings_reader import SettingsBlock, key_of
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
 from planc.analysis.tolerance_resolver import tolerance
+from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary import SIGNALS
 from planc_vocabulary.protocols import PROTOCOLS
@@ -222,6 +223,14 @@ class _ServiceResolver:
         node = self.body.only(n.Ready)
         if node is None:
             return None
+        if node.has and isinstance(node.probe, n.TcpCheck | n.LogCheck | n.PythonCall):
+            self.resolver.problems.report(
+                "has-without-response",
+                node.has.span,
+                "this probe has no response, so the condition after `has` is ignored",
+                help="remove it, or probe with an HTTP request, `grpc` or `exec`",
+                severity=Severity.WARNING,
+            )
         has = (
             condition(
                 self.resolver,

@@ -198,7 +198,16 @@ class _TargetResolver:
         found: list[tuple[str, m.Expression]] = []
         for line in lines:
             record = self.resolver.analyse(line.arguments[0], scope)
-            fields = record.fields if isinstance(record, m.RecordOf) else ()
+            if not isinstance(record, m.RecordOf):
+                continue
+            for key in record.computed_names():
+                self.resolver.problems.report(
+                    "computed-field",
+                    key.span,
+                    "the name of a chart's top-level value must be a literal string",
+                    help="write the name that the chart's values.yaml has",
+                )
+            fields = record.named_fields().items()
             for name in {name for name, _ in fields} & {name for name, _ in found}:
                 message = f"{self.body.what} sets the value `{name}` twice"
                 self.report(line.span, message, "merge the two records")

@@ -2,8 +2,7 @@
 should cover.
 
 A catalogue is a list of IDs, or has any number of sections that map IDs to descriptions under
-`rows:`. IDs are strings, so `4.10` is not a number. An ID that `covers` cannot express still counts
-as an uncovered row, because omitting it would make coverage look complete.
+`rows:`. IDs are strings, so `4.10` is not a number.
 """
 
 from __future__ import annotations
@@ -15,7 +14,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-_COVERABLE = re.compile(r"[A-Za-z_]\w*(-\w+)*")
 _ID_FIELDS = ("id", "name", "key")
 
 
@@ -56,13 +54,8 @@ def read_catalogue(root: str | os.PathLike[str], file: str | None) -> Catalogue 
 
 
 def _line(row: str, lines: Sequence[str]) -> int:
-    word = re.compile(rf"(?<![\w-]){re.escape(row)}(?![\w-])")
+    word = re.compile(rf"(?<![\w.-]){re.escape(row)}(?![\w-]|\.\w)")
     return next((number for number, text in enumerate(lines, 1) if word.search(text)), 1)
-
-
-def coverable(row: str) -> bool:
-    """Return whether a row ID is valid after `covers`."""
-    return _COVERABLE.fullmatch(row) is not None
 
 
 def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:

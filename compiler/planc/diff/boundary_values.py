@@ -62,7 +62,8 @@ def constant_of(form: Form) -> Any:
             return UNKNOWN if any(each is UNKNOWN for each in found) else found
         case ("RecordOf", *rows):
             fields = {name: constant_of(value) for name, value in dict(rows)["fields"]}
-            return UNKNOWN if any(each is UNKNOWN for each in fields.values()) else fields
+            is_known = all(isinstance(k, str) and v is not UNKNOWN for k, v in fields.items())
+            return fields if is_known else UNKNOWN
     return UNKNOWN
 
 

@@ -112,6 +112,8 @@ class Canonicalizer:
             return self._lets[part.key]
         if part.key:
             return ("ref", self.side.identity(part.key))
+        if (part.means, part.name, part.type) == ("word", "status", "number"):
+            return ("name", "code")  # The two spellings of a response's status.
         return env.get(part.name, ("name", part.name))
 
     def node(self, part: m.NodeReference, env: Env) -> Form:

@@ -82,12 +82,7 @@ def http_arguments(exprs: Expressions, node: m.HttpCall) -> list[Argument]:
 
 
 def headers(exprs: Expressions, pairs: tuple[tuple[m.Expression, m.Expression], ...]) -> Code:
-    """Lower headers, whose names are string literals."""
-    return Dict(tuple(entry(header_name(name), exprs.lower(value)) for name, value in pairs))
-
-
-def header_name(name: m.Expression) -> str:
-    return str(name.value) if isinstance(name, m.Constant) else ""
+    return Dict(tuple(entry(exprs.lower(name), exprs.lower(value)) for name, value in pairs))
 
 
 def step(exprs: Expressions, node: m.Call) -> tuple[str, list[Argument]]:

@@ -164,8 +164,10 @@ class Expressions:
         code = List(positional(*(self.lower(item) for item in items)))
         return planc("items", code) if wrapped else code
 
-    def record(self, fields: tuple[tuple[str, m.Expression], ...], wrapped: bool) -> Code:
-        code = Dict(tuple(entry(key, self.lower(value)) for key, value in fields))
+    def record(
+        self, fields: tuple[tuple[str | m.Expression, m.Expression], ...], wrapped: bool
+    ) -> Code:
+        code = Dict(tuple(entry(self.part(key), self.lower(value)) for key, value in fields))
         return planc("record", code) if wrapped else code
 
     def operand(self, expression: m.Expression) -> Code:
@@ -247,7 +249,7 @@ def is_plain(expression: m.Expression) -> bool:
         case m.ListOf(items=items):
             return all(map(is_plain, items))
         case m.RecordOf(fields=fields):
-            return all(is_plain(value) for _, value in fields)
+            return all(isinstance(key, str) and is_plain(value) for key, value in fields)
     return False
 
 

@@ -193,8 +193,8 @@ def keyword(name: str, value: Code) -> Argument:
     return Argument(value, f"{name}=")
 
 
-def entry(key: str, value: Code) -> Argument:
-    return Argument(value, f"{literals.string(key)}: ")
+def entry(key: str | Code, value: Code) -> Argument:
+    return Argument(value, f"{literals.string(key) if isinstance(key, str) else key.flat}: ")
 
 
 def planc(function: str, *arguments: Argument | Code) -> Call:

@@ -8,7 +8,7 @@ from planc.syntax.token_recorder import Token
 from planc_grammar.terminal_sets import SOFT_NAMES, kinds
 
 _OPERANDS = SOFT_NAMES | kinds(
-    "NAME NUMBER QUANTITY TEXT RPAR RSQB RBRACE TRUE FALSE NONE OTHERS DASHED"
+    "NAME NUMBER QUANTITY TEXT RPAR RSQB RBRACE TRUE FALSE NONE OTHERS DASHED REQUIREMENT"
 )
 """Tokens that can end an operand. A minus after one of them is binary."""
 _CALLEES = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from planc.config.coverage_catalogue_reader import coverable
 from planc.gates.input_collection import GateInputs
 from planc.gates.threshold_checks import at_least, gate
 from planc_runtime.results.percentages import percent
@@ -33,9 +32,7 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
             return f"it was removed from {removed[row]}"
         if row in named:
             return "not passed" if row in ran else "did not run"
-        if coverable(row):
-            return "no scenario covers it"
-        return "`covers` cannot name it: use only letters, digits, `_` and single `-`"
+        return "no scenario covers it"
 
     details = [f"{row}: {reason(row)}" for row in sorted(rows - covered)]
     return gate("plan coverage", verdict, measured, required, _if_failed(verdict, details))

@@ -6,12 +6,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 
-from planc.config.coverage_catalogue_reader import coverable
 from planc.lsp.cursor_context import Cursor
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.name_index import Declaration
 from planc.lsp.project_index import Project, qualified_name
 from planc.syntax import nodes as n
+from planc.syntax.requirement_ids import written_id
 from planc.vocabulary import (
     BACKENDS,
     CLIENT_PROTOCOLS,
@@ -188,9 +188,9 @@ def _rows(
     covered = dict.fromkeys(
         name for name, *_ in _used_in_project("cover")(project, document, positioned, cursor)
     )
-    for row in filter(coverable, project.rows()):
-        yield row, "cover", "covered" if row in covered else "not covered yet"
-    yield from ((row, "cover", "cover") for row in covered)
+    for row in project.rows():
+        yield written_id(row), "cover", "covered" if row in covered else "not covered yet"
+    yield from ((written_id(row), "cover", "cover") for row in covered)
 
 
 def _zones(

@@ -22,6 +22,7 @@ from planc.syntax.string_scanner import scan_string
 from planc.syntax.token_recorder import RecordingLexer, Token
 
 _PARTIAL = re.compile(r"[A-Za-z_][\w-]*$|[A-Za-z_]\w*$")
+_PARTIAL_ID = re.compile(r"^[ \t]*covers[ \t](?:.*,)?[ \t]*([\w#][\w./:#-]*)\Z", re.MULTILINE)
 _NUMBER = re.compile(r"(?<![\w.])\d[\d_]*(?:\.\d+)?[A-Za-zµμ/%]*$")
 _PLACEHOLDER = "word"
 
@@ -71,6 +72,10 @@ class Cursor:
 def cursor_at(text: str, offset: int) -> Cursor | None:
     """Return the context of an offset in a chunk, or None inside a comment."""
     before = text[:offset]
+    if id := _PARTIAL_ID.search(before):
+        if cursor := _parse_to_cursor(before[: id.start(1)], offset):
+            cursor.start, cursor.partial = id.start(1), id[1]
+        return cursor
     number = _NUMBER.search(before)
     if number:
         cursor = _parse_to_cursor(before[: number.start()], offset)
@@ -83,7 +88,7 @@ def cursor_at(text: str, offset: int) -> Cursor | None:
         return _parse_to_cursor(before, offset)
     start = partial.start()
     cursor = _parse_to_cursor(before[:start], offset)
-    if cursor and "-" in partial.group() and "DASHED" not in cursor.expected:
+    if cursor and "-" in partial.group() and {"DASHED", "REQUIREMENT"}.isdisjoint(cursor.expected):
         start = before.rindex("-") + 1
         cursor = _parse_to_cursor(before[:start], offset)
     if cursor:

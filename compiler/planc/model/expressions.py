@@ -119,7 +119,15 @@ class ListOf(TypedExpression):
 
 class RecordOf(TypedExpression):
     kind: Literal["record"] = "record"
-    fields: tuple[tuple[str, Expression], ...]
+    fields: tuple[tuple[str | Expression, Expression], ...]
+    """A name is an expression if it is computed when the scenario runs."""
+
+    def named_fields(self) -> dict[str, Expression]:
+        """Return the fields whose names are known at compile time."""
+        return {name: value for name, value in self.fields if isinstance(name, str)}
+
+    def computed_names(self) -> list[Expression]:
+        return [name for name, _ in self.fields if not isinstance(name, str)]
 
 
 class Interval(TypedExpression):

@@ -19,6 +19,7 @@ _NAMES = {
     "TEXT": "a quoted string",
     "NAME": "a name",
     "DASHED": "a name",
+    "REQUIREMENT": "an ID such as `PROJ-123`",
     "NUMBER": "a number",
     "QUANTITY": "a quantity such as `5s`",
     "PERCENTILE": "a percentile",

@@ -14,6 +14,7 @@ from planc.source.file import SourceFile
 from planc.syntax.nodes import Comment
 from planc.syntax.parser_cache import Row, load_parser
 from planc.syntax.string_scanner import scan_string
+from planc_grammar.terminal_sets import REQUIREMENT_ID
 
 END = "$END"
 UNCLOSED = "_UNCLOSED"
@@ -48,6 +49,7 @@ _NAMES_WHEN_CALLED = frozenset(
 _DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\b)[\w(]")
 """What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
+_REQUIREMENT = re.compile(rf"[ \t]*({REQUIREMENT_ID})")
 _LINE_BREAK = re.compile(r"\s*")
 
 _CONTINUES = frozenset(
@@ -144,6 +146,8 @@ class Lexer:
         self.closed = None
         match = _MASTER.match(self.text, self.position, self.limit)
         while match is not None:
+            if "REQUIREMENT" in row and (id := self._requirement_at(self.position)):
+                return self._take("REQUIREMENT", *id.span(1))
             kind = match.lastgroup
             if kind == "NAME":
                 return self._word(match, row)
@@ -169,6 +173,9 @@ class Lexer:
         self.position = self.end = end
         self.kind = kind
         return kind
+
+    def _requirement_at(self, position: int) -> re.Match[str] | None:
+        return _REQUIREMENT.match(self.text, position, self.limit)
 
     def _word(self, match: re.Match[str], row: Row) -> str:
         start, end = match.span("NAME")
@@ -237,6 +244,8 @@ class Lexer:
             blank = _LINE_BREAK.match(text, following, limit)
             following = blank.end() if blank else following
             if following >= limit or text[following] != "#":
+                break
+            if "REQUIREMENT" in row and self._requirement_at(following):
                 break
             end = text.find("\n", following, limit)
             end = limit if end < 0 else end

@@ -75,7 +75,9 @@ class ListLiteral(Node):
 
 
 class Record(Node):
-    fields: tuple[tuple[str, Expr], ...]
+    """A record literal. A field name is a `Text` only if it has an interpolation."""
+
+    fields: tuple[tuple[str | Text, Expr], ...]
 
 
 class Range(Node):

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc_grammar.editors.keyword_roles import inner_words, last_words, words
+from planc_grammar.terminal_sets import REQUIREMENT_ID
 from planc_vocabulary.measures import PERCENTILE_LOOKAHEAD
 
 _NAMED = "service cluster client workload fault mock machine schedule"
@@ -80,10 +81,10 @@ def _line() -> Iterable[dict[str, Any]]:
         "keyword.operator.assignment",
     )
     yield {
-        "begin": rf"^\s*({'|'.join(_IDS.split())})(?=\s+[A-Za-z_])",
+        "begin": rf"^\s*({'|'.join(_IDS.split())})(?=\s+[\w#\"])",
         "beginCaptures": {"1": {"name": "keyword.other.setting.plan"}},
         "end": "$",
-        "patterns": [_comment(), _simple("constant.other.id", r"[A-Za-z_]\w*(?:-\w+)*")],
+        "patterns": [_simple("constant.other.id", REQUIREMENT_ID), _include("value")],
     }
     yield {
         "begin": r"^\s*(mix|ports)(?=\s+[A-Za-z_])",

@@ -32,6 +32,7 @@ from planc_grammar.editors.keyword_roles import words
 _TERMINALS = {
     "NAME": "$.name",
     "DASHED": "$.id",
+    "REQUIREMENT": "$._requirement_token",
     "NUMBER": "$.number",
     "QUANTITY": "$.quantity",
     "PERCENTILE": "$.percentile",
@@ -79,6 +80,15 @@ _TAIL = """
 
     // An ID such as con-failover.
     id: $ => seq($._word, repeat(seq(token.immediate('-'), token.immediate(/[A-Za-z0-9_]+/)))),
+
+    // The precedence keeps #12 from starting a comment.
+    _requirement_token: $ => choice(
+      seq(
+        choice($._word, /\\d\\w*/),
+        optional(token.immediate(prec(1, /([-.\\/:]\\w+|#\\d+)+/))),
+      ),
+      token(prec(1, /#\\d+/)),
+    ),
 
     number: $ => /\\d[\\d_]*(\\.\\d+)?/,
 
@@ -264,7 +274,7 @@ _QUERIES = """
 ["=" "->" "+" "-" "*" "/" ".." "+/-" "|"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
-(id) @constant
+[(id) (requirement_id)] @constant
 """
 
 

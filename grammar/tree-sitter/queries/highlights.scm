@@ -21,4 +21,4 @@
 ["=" "->" "+" "-" "*" "/" ".." "+/-" "|"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
-(id) @constant
+[(id) (requirement_id)] @constant

@@ -113,7 +113,7 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
 def is_permissive(part: Expr) -> bool:
     """Return whether a subexpression excludes only one value, so that most responses satisfy it."""
     match part:
-        case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key="latency"):
+        case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key=str("latency")):
             return True
     return False
 
@@ -136,7 +136,7 @@ def _reads_node_state(parts: list[Expr]) -> bool:
         match part:
             case InRole() | CountBy() | Call(name="role" | "running"):
                 return True
-            case Field(key="status" | "role" | "running", owner=owner) if names_nodes(owner):
+            case Field(key=str("status" | "role" | "running"), owner=owner) if names_nodes(owner):
                 return True
     return False
 

@@ -45,7 +45,7 @@ def _reads_status(part: Expr) -> bool:
     match part:
         case InRole() | CountBy() | Call(name="role"):
             return True
-        case Field(key="status" | "role", owner=owner):
+        case Field(key=str("status" | "role"), owner=owner):
             return names_nodes(owner)
     return False
 
@@ -53,7 +53,7 @@ def _reads_status(part: Expr) -> bool:
 def _asked_if_running(part: Expr, run: Run) -> Iterator[Any]:
     match part:
         case (
-            Field(key="running", owner=target)
+            Field(key=str("running"), owner=target)
             | FilteredNodes(which="running", cluster=target)
             | Probe(what="ready", arguments=(target,))
         ):

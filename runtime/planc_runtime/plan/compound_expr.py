@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.errors import CannotRun
 from planc_runtime.plan.expr import Binary, Expr, describe, only_expressions, value_of
 from planc_runtime.plan.scope import BodyUndecodable, Disagreement, Missing, NoColumn, Scope
 from planc_runtime.plan.value_formatting import as_text, show
@@ -136,6 +137,41 @@ class Record(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.fields.values())
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class ComputedRecord(Expr):
+    """`{ "{name}": expression }`: a record in which some names are expressions."""
+
+    fields: Mapping[Any, Any]
+
+    def value(self, scope: Scope) -> dict[str, Any]:
+        values = [deep_value(item, scope) for item in self.fields.values()]
+        return dict(zip(distinct_names(self.fields, scope), values, strict=True))
+
+    def describe(self) -> str:
+        pairs = (f"{describe(name)}: {describe(item)}" for name, item in self.fields.items())
+        return "{" + ", ".join(pairs) + "}"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(*self.fields, *self.fields.values())
+
+
+def distinct_names(
+    written: Iterable[Any], scope: Scope, fold: Callable[[str], str] = str
+) -> list[str]:
+    """Evaluate the names of a map. Raises CannotRun if a computed one would replace another."""
+    names: list[str] = []
+    seen: dict[str, Any] = {}
+    for each in written:
+        names.append(name := as_text(value_of(each, scope)))
+        earlier = seen.setdefault(fold(name), each)
+        if earlier is not each and only_expressions(earlier, each):
+            raise CannotRun(
+                f"the names {describe(earlier)} and {describe(each)} are both {show(name)}",
+                help="use values that differ, or give one of the names a prefix",
+            )
+    return names
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -274,9 +310,9 @@ def if_else(condition: Any, then: Any, otherwise: Any) -> Expr:
     return IfElse(condition, then, otherwise)
 
 
-def record(fields: Mapping[str, Any]) -> Expr:
-    """Build a record that holds expressions."""
-    return Record(fields)
+def record(fields: Mapping[Any, Any]) -> Expr:
+    """Build a record that holds expressions, as values or as names."""
+    return ComputedRecord(fields) if only_expressions(*fields) else Record(fields)
 
 
 def items(members: Sequence[Any]) -> Expr:

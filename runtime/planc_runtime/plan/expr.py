@@ -258,6 +258,7 @@ class Field(Expr):
 
     owner: Expr
     key: Any
+    """Match it with `key=str("name")`, because comparing a computed key builds an expression."""
 
     def value(self, scope: Scope) -> Any:
         if isinstance(self.owner, CallResult):

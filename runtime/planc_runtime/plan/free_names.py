@@ -8,6 +8,7 @@ from typing import Any
 from planc_runtime.plan.compound_expr import (
     Both,
     Call,
+    ComputedRecord,
     Either,
     IfElse,
     Items,
@@ -35,7 +36,7 @@ def free_names(thing: Any, *, calls: bool = True) -> frozenset[str] | None:
         parts = thing.parts()
     elif kind is NamedValue:
         parts = (thing.known,)
-    elif kind is Record:
+    elif kind in (Record, ComputedRecord):
         parts = (thing.fields,)
     elif kind is Items:
         parts = thing.members

@@ -8,6 +8,7 @@ preserved, because a value may be a multi-segment path or may be encoded already
 from __future__ import annotations
 
 import re
+from itertools import zip_longest
 from typing import Any
 from urllib.parse import quote
 
@@ -29,12 +30,13 @@ class UrlTemplate(Text):
 
     def value(self, scope: Scope) -> str:
         output = ""
-        for piece in self.pieces:
+        for piece, following in zip_longest(self.pieces, self.pieces[1:]):
             if isinstance(piece, str):
                 output += percent_encode(piece, _ANYWHERE)
             else:
                 text = as_text(value_of(piece, scope))
-                output += percent_encode(text, _safe_after(output, text))
+                is_name = "?" in output and isinstance(following, str) and following[:1] == "="
+                output += percent_encode(text, _IN_QUERY if is_name else _safe_after(output, text))
         return output
 
 

@@ -26,6 +26,7 @@ import pytest
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, connect, http_body
 from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_step_client import STEP_HEADERS, send
 from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 from planc_runtime.clients.tls.config import TlsConfig
@@ -131,9 +132,7 @@ async def by_every_use(node: Endpoint, request: Http, returns: Any) -> dict[str,
         values["step"] = value_of(returns, Scope(fields))
     asker = probe_client.ProbeClient(node.address, node.port or 0, node.tls)
     with contextlib.suppress(probe_client.ProbeFailed, Missing):
-        values["probe"] = value_of(
-            returns, Scope(probe_client.names_of(await asker.ask(question, 30)))
-        )
+        values["probe"] = value_of(returns, Scope(fields_of(await asker.ask(question, 30))))
     asker.drop()
     return values
 

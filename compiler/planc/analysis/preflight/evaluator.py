@@ -94,7 +94,9 @@ class Evaluator:
             case m.ListOf(items=items):
                 return tuple(self.value(item, names) for item in items)
             case m.RecordOf(fields=fields):
-                return Record({key: self.value(each, names) for key, each in fields})
+                values = [(key, self.value(each, names)) for key, each in fields]
+                named = {key: value for key, value in values if isinstance(key, str)}
+                return Record(named) if len(named) == len(values) else UNKNOWN
             case m.Template(parts=parts):
                 return join_text([p if isinstance(p, str) else self.value(p, names) for p in parts])
             case m.Interval(low=low, high=high):

@@ -25,7 +25,7 @@ def _check_message(problems: DiagnosticSink, message: Descriptor, given: m.Expre
     if isinstance(given, m.ListOf | m.Template):
         _wrong_value(problems, given, f"`{message.name}` takes a record", message)
     chosen: dict[str, str] = {}
-    for name, value in given.fields if isinstance(given, m.RecordOf) else ():
+    for name, value in given.named_fields().items() if isinstance(given, m.RecordOf) else ():
         try:
             field = schema.find_field(message, name)
         except schema.SchemaError as error:

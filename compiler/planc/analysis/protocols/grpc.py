@@ -102,9 +102,15 @@ def resolve_call(
 
 
 def _metadata(resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope) -> m.RecordOf:
-    fields = {}
+    fields: dict[str, m.Expression] = {}
+    computed: list[tuple[m.Expression, m.Expression]] = []
     for written, value in node.headers:
-        name = resolver.plain(written, "the name of a header")
+        given = resolver.text(written, scope, "the name of a header")
+        if not isinstance(given, m.Constant):
+            lower = m.Apply(span=given.span, type="text", function="lower", arguments=(given,))
+            computed.append((lower, resolver.text(value, scope, "a header")))
+            continue
+        name = str(given.value)
         if not _METADATA_NAME.fullmatch(name):
             resolver.problems.report(
                 "bad-grpc-value",
@@ -113,7 +119,7 @@ def _metadata(resolver: ExpressionResolver, node: n.GrpcCall, scope: Scope) -> m
                 help="use letters, digits, `-`, `_` and `.`, and do not begin with `grpc-`",
             )
         fields[name.lower()] = resolver.text(value, scope, "a header")
-    return m.RecordOf(span=node.method.span, type="record", fields=tuple(fields.items()))
+    return m.RecordOf(span=node.method.span, type="record", fields=(*fields.items(), *computed))
 
 
 def _has_extra(resolver: ExpressionResolver, span: Span) -> bool:

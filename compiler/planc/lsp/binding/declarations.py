@@ -14,7 +14,7 @@ from planc.syntax import nodes as n
 
 _SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
                       "code", "reply", "message", "messages", "details", "metadata",
-                      "output", "exit", "ip", "name")  # fmt: skip
+                      "output", "exit", "errors", "ip", "name")  # fmt: skip
 
 
 def names_of(items: Iterable[n.Node], text: str) -> NameIndex:

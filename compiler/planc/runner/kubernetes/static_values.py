@@ -21,7 +21,10 @@ def static_value(expression: m.Expression, plan: m.Plan, cluster: m.Cluster) -> 
             case m.ListOf():
                 return [value(each) for each in part.items]
             case m.RecordOf():
-                return {name: value(each) for name, each in part.fields}
+                return {
+                    name if isinstance(name, str) else value(name): value(each)
+                    for name, each in part.fields
+                }
             case m.Template():
                 return "".join(e if isinstance(e, str) else text(value(e)) for e in part.parts)
             case m.Member(value=m.Reference(name="param")) if part.field in parameters:

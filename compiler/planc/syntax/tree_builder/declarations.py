@@ -8,7 +8,7 @@ from typing import Any
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.tree_builder.base import Children
+from planc.syntax.tree_builder.base import Children, plain_text
 from planc.syntax.tree_builder.statements import Statements
 from planc.vocabulary.keywords import (
     CLIENT_PROTOCOLS,
@@ -80,6 +80,16 @@ class Declarations(Statements):
 
     def tolerates(self, span: Span, children: Children) -> n.Tolerates:
         return n.Tolerates(span, tuple(children[:-1]), children[-1])
+
+    def requirement_id(self, span: Span, children: Children) -> n.Name:
+        return n.Name(span, children[0])
+
+    def requirements(self, span: Span, children: Children) -> tuple[n.Name, ...]:
+        """Return the IDs. One with an interpolation is empty, which the analysis reports."""
+        return tuple(
+            n.Name(each.span, plain_text(each) or "") if isinstance(each, n.Text) else each
+            for each in children
+        )
 
     def ids_covers(self, span: Span, children: Children) -> n.Ids:
         return n.Ids(span, "covers", children[0])

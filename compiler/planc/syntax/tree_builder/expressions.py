@@ -238,9 +238,12 @@ class Expressions(BuilderBase):
         return n.ListLiteral(span, tuple(children))
 
     def record(self, span: Span, children: Children) -> n.Record:
-        seen: set[str] = set()
-        for key, value in children:
-            if key in seen:
+        seen: set[tuple[type, str]] = set()
+        for name, value in children:
+            key = (
+                name if isinstance(name, str) else self.source.text[name.span.start : name.span.end]
+            )
+            if (type(name), key) in seen:
                 self.report(
                     "PLC0134",
                     value.span,
@@ -248,23 +251,15 @@ class Expressions(BuilderBase):
                     label="the second value",
                     help="remove one of them",
                 )
-            seen.add(key)
+            seen.add((type(name), key))
         return n.Record(span, tuple(children))
 
-    def field(self, span: Span, children: Children) -> tuple[str, n.Expr]:
+    def field(self, span: Span, children: Children) -> tuple[str | n.Text, n.Expr]:
         key, value = children
         if isinstance(key, n.Name):
             return key.id, value
         plain = plain_text(key)
-        if plain is None:
-            self.report(
-                "PLC0125",
-                key.span,
-                "a field name must be a literal string",
-                label="contains an interpolation",
-                help="remove the interpolation",
-            )
-        return plain or "", value
+        return key if plain is None else plain, value
 
     def range_of(self, span: Span, children: Children) -> n.Range:
         return n.Range(span, children[0], children[1])

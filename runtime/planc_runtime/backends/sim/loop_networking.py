@@ -8,7 +8,7 @@ import os
 import socket
 import ssl as tls_module
 from collections.abc import Callable, Iterable
-from contextvars import copy_context
+from contextvars import Context, copy_context
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
@@ -247,15 +247,22 @@ class NetworkingMixin(_Base):
         return Bindings(listener.process, [listener])
 
     def _start_serving(
-        self, factory: Any, sock: Any, tls: Any, server: Any, backlog: int, *timeouts: float | None
+        self,
+        factory: Any,
+        sock: Any,
+        tls: Any,
+        server: Any,
+        backlog: int,
+        *timeouts: float | None,
+        context: Context | None = None,
     ) -> None:
         """Start accepting on a socket. asyncio's Server calls this for each of its sockets."""
         listener = sock.owner
         listener.factory, listener.server, listener.tls = factory, server, tls
         listener.tls_timeouts = (timeouts[0], timeouts[1])
-        listener.context = copy_context()
+        listener.context = copy_context() if context is None else context
         for transport in listener.queue:
-            self.call_soon(accept, listener, transport, context=copy_context())
+            self.call_soon(accept, listener, transport, context=listener.context.copy())
 
     def _stop_serving(self, sock: Any) -> None:
         sock.owner.close()

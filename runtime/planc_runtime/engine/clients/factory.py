@@ -28,8 +28,8 @@ from planc_runtime.engine.nodes.template_rendering import (
     number,
     plain,
     render_argv,
+    render_headers,
     render_template,
-    render_templates,
 )
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -102,7 +102,7 @@ class ClientFactory:
             fail_on=frozenset(client.fail_on),
             unknown_on=frozenset(client.unknown_on),
             ok_on=frozenset(client.ok_on),
-            headers={} if client.token else render_templates(client.headers, scope),
+            headers={} if client.token else render_headers(client.headers, scope),
             transport=self._transport(client, host),
             connect=lambda names: {
                 name: value_of(value, Scope(names, scope.view)) for name, value in given.items()
@@ -143,9 +143,7 @@ class ClientFactory:
             self.client_spec(token.client),
             token.operation,
             tuple(value_of(each, scope) for each in token.arguments),
-            lambda token_value: render_templates(
-                client.headers, scope.with_names(token=token_value)
-            ),
+            lambda token_value: render_headers(client.headers, scope.with_names(token=token_value)),
             needs_token=not client.cookies or login.returns is not None,
             clock=self.context.now,
             on_login=partial(self.second_logins.record_login, client, host),
@@ -304,7 +302,7 @@ def _http(action: Http, scope: Scope) -> clients.HttpRequest:
     return clients.HttpRequest(
         render_template(action.method, scope),
         render_template(action.path, scope),
-        render_templates(action.headers, scope),
+        render_headers(action.headers, scope),
         json=None if action.json is NOTHING else plain(action.json, scope),
         body=None if action.body is None else render_template(action.body, scope),
         has_json=action.json is not NOTHING,

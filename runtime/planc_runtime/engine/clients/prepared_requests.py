@@ -22,7 +22,7 @@ _PLAIN_LITERAL = re.compile(r"[-._~0-9A-Za-z/?&=:,]*")
 
 def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemplate | None:
     """Return a prepared request, or None if more than its path and body can vary."""
-    constant = (action.method, *action.headers.values())
+    constant = (action.method, *action.headers, *action.headers.values())
     if any(isinstance(part, Expr) for part in constant):
         return None
     headers = {name: render_template(value, scope) for name, value in action.headers.items()}

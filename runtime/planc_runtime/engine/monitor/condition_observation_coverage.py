@@ -111,14 +111,14 @@ def _is_role(expression: Any) -> bool:
     match expression:
         case Call(name="role"):
             return True
-        case Field(owner=owner, key="role"):
+        case Field(owner=owner, key=str("role")):
             return not any(map(_is_status, _inside(owner)))
     return False
 
 
 def _is_status(expr: Expr) -> bool:
     match expr:
-        case Call(name="status") | Field(key="status"):
+        case Call(name="status") | Field(key=str("status")):
             return True
     return False
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from planc_runtime.clients.spec import HttpRequest
-from planc_runtime.engine.nodes.template_rendering import plain, render_template, render_templates
+from planc_runtime.engine.nodes.template_rendering import plain, render_headers, render_template
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
@@ -20,7 +20,7 @@ def build_request(request: Http, scope: Scope) -> HttpRequest:
     return HttpRequest(
         render_template(request.method, scope).upper(),
         render_template(request.path, scope),
-        render_templates(request.headers, scope),
+        render_headers(request.headers, scope),
         json=None if request.json is NOTHING else plain(request.json, scope),
         body=None if request.body is None else render_template(request.body, scope),
         has_json=request.json is not NOTHING,

@@ -11,7 +11,6 @@ from typing import Any, cast
 
 from planc_runtime.clients.errors import NoResponse as Unanswered
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_encoder import RequestEncoder
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.http_parser import ResponseParser
@@ -24,13 +23,6 @@ from planc_runtime.clients.tls.errors import ClosedAfterHandshake, UncleanClose,
 
 class ProbeFailed(Exception):
     """A probe got no usable response. The message gives the reason."""
-
-
-def names_of(answer: HttpResponse) -> dict[str, Any]:
-    """Return the fields of a response without `status`, which in a probe is the node's status."""
-    names = fields_of(answer)
-    del names["status"]
-    return names
 
 
 class ProbeClient:

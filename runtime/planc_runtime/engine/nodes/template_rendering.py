@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.plan.builtin_functions import Peers
-from planc_runtime.plan.compound_expr import Text, deep_value
+from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text
@@ -23,6 +23,12 @@ def render_template(thing: Any, scope: Scope) -> str:
 
 def render_templates(things: Mapping[str, Any], scope: Scope) -> dict[str, str]:
     return {name: render_template(thing, scope) for name, thing in things.items()}
+
+
+def render_headers(headers: Mapping[Any, Any], scope: Scope) -> dict[str, str]:
+    """Render headers, whose names may be templates too."""
+    values = [render_template(value, scope) for value in headers.values()]
+    return dict(zip(distinct_names(headers, scope, str.lower), values, strict=True))
 
 
 def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:

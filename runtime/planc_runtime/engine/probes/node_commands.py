@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import glob
 import itertools
+import json
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -27,6 +28,15 @@ from planc_vocabulary.rolled_back import FLUSH
 _MAX_OUTPUT = 1 << 20
 """The maximum number of bytes that are kept of each output stream."""
 _numbers = itertools.count(1)
+
+
+def probe_fields(result: dict[str, Any]) -> dict[str, Any]:
+    """Return the result of a probe's command, whose output is also its `text` and its `json`."""
+    try:
+        parsed = json.loads(result["output"])
+    except (ValueError, RecursionError):
+        parsed = None
+    return {**result, "text": result["output"], "json": parsed}
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,14 +9,15 @@ import shlex
 from dataclasses import dataclass, field
 
 from planc_runtime.clients.error_hints import suggest_fix
+from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import excerpt, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
+from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes import grpc_probe
-from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -26,7 +27,7 @@ from planc_runtime.interfaces.external_nodes import PodNode
 from planc_runtime.interfaces.images import HasImageReadiness
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
-from planc_runtime.plan.expr import describe, value_of
+from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.requests import (
     AnyPortOpen,
     Command,
@@ -228,7 +229,7 @@ class Readiness:
             case LogLine():
                 _probe_log(node, render_template(ready.probe.pattern, scope))
             case Command():
-                await self._probe_command(node, ready.probe, ready.timeout)
+                await self._probe_command(node, ready, ready.probe, scope)
             case Python():
                 await self._python_probe(node, ready.probe.reference)
             case _:
@@ -243,21 +244,23 @@ class Readiness:
             raise NotReady(f"{reference} returned {quoted(output)}")
 
     async def _probe_command(
-        self, node: ClusterNode, request: Command, seconds: float | None
+        self, node: ClusterNode, ready: Ready, request: Command, scope: Scope
     ) -> None:
         try:
-            async with asyncio.timeout(seconds and seconds + _EXEC_SECONDS):
+            async with asyncio.timeout(ready.timeout and ready.timeout + _EXEC_SECONDS):
                 ended = await self.commands.run_command(node, request)
         except TimeoutError:
             raise NotReady("its health check did not end within its `timeout`") from None
         except StepFailed as error:
             raise CannotRun(error.message) from None
-        if ended["exit"]:
-            output = quoted(ended["errors"] or ended["output"]) or "no output"
-            request_text = render_template(
-                request.text, self.context.scope().with_names(**node.names())
-            )
-            raise NotReady(f'exec "{request_text}" ended with {ended["exit"]}: {output}')
+        output = quoted(ended["errors"] or ended["output"]) or "no output"
+        command = render_template(request.text, scope)
+        message = f'exec "{command}" ended with {ended["exit"]}: {output}'
+        tests_exit = any(type(e) is Var and e.name == "exit" for e in subexpressions(ready.has))
+        if ended["exit"] and not tests_exit:
+            raise NotReady(message)
+        if ready.has is not None:
+            _require(ready.has, scope.with_names(**probe_fields(ended)), message)
 
 
 def _default_probe(node: ClusterNode) -> Ready | None:
@@ -300,7 +303,7 @@ async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Sco
         answer = await node.ask(request, scope, 1.0)
     except ProbeFailed as failure:
         raise NotReady(f"{request_text}: {failure}") from None
-    names = names_of(answer)
+    names = fields_of(answer)
     message = (
         f"{request_text} answered {answer.status}, {quoted(names['text']) or 'and nothing else'}"
     )
@@ -308,12 +311,14 @@ async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Sco
         if answer.status >= 400:
             raise NotReady(message)
         return
-    wanted = f"{message}; wanted: {describe(ready.has)}"
-    try:
-        if not value_of(ready.has, scope.with_names(**names)):
-            raise NotReady(wanted)
-    except Missing:
-        raise NotReady(wanted) from None
+    _require(ready.has, scope.with_names(**names), message)
+
+
+def _require(condition: object, scope: Scope, response: str) -> None:
+    with contextlib.suppress(Missing):
+        if value_of(condition, scope):
+            return
+    raise NotReady(f"{response}; wanted: {describe(condition)}")
 
 
 async def _probe_grpc(
@@ -328,10 +333,7 @@ async def _probe_grpc(
         if request.arguments[0] == HEALTH_CHECK and names["message"]["status"] != "SERVING":
             raise NotReady(message)
         return
-    with contextlib.suppress(Missing):
-        if value_of(ready.has, scope.with_names(**names)):
-            return
-    raise NotReady(f"{message}; wanted: {describe(ready.has)}")
+    _require(ready.has, scope.with_names(**names), message)
 
 
 async def _probe_tcp(node: ClusterNode, request: TcpOpen) -> None:

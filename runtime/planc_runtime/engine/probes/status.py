@@ -8,13 +8,14 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import build_request, describe_request, quoted
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeFailed, names_of
+from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes import grpc_probe
-from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.probes.prepared_status import UNUSUAL, PreparedStatus
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -77,7 +78,9 @@ class StatusProbe:
                     raise ProbeFailed(failure.message) from failure
                 command = render_template(declared.request.text, scope)
                 describe_response = partial('exec "{}" gave {}'.format, command, quoted(output))
-                return _read(declared.returns, scope, output, describe_response)
+                if declared.returns is None:
+                    return output
+                return _read(declared.returns, scope, probe_fields(output), describe_response)
             case Python(reference=reference):
                 try:
                     return await self.user_code.call(
@@ -110,7 +113,7 @@ class StatusProbe:
 
 
 def _http_status(answer: HttpResponse, request: Http, returns: Any, scope: Scope) -> Any:
-    names = names_of(answer)
+    names = fields_of(answer)
 
     def describe_response() -> str:
         output = quoted(names["text"]) or "and nothing else"
@@ -130,8 +133,6 @@ def _read(
     returns: Any, scope: Scope, names: dict[str, Any], describe_response: Callable[[], str]
 ) -> Any:
     """Extract the status from a response. `describe_response` supplies the text of an error."""
-    if returns is None:
-        return names.get("json", names)
     if type(returns) is Var and returns.name in names:
         return names[returns.name]
     try:

@@ -20,8 +20,8 @@ from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
 from planc_runtime.engine.nodes.template_rendering import (
     number,
     plain,
+    render_headers,
     render_template,
-    render_templates,
 )
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -214,7 +214,7 @@ def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | No
 
 def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes]:
     """Return status, headers and body of a reply."""
-    headers = {name.lower(): v for name, v in render_templates(reply.headers, scope).items()}
+    headers = {name.lower(): v for name, v in render_headers(reply.headers, scope).items()}
     status = int(value_of(reply.status, scope))
     if reply.json is not None:
         headers.setdefault("content-type", "application/json")

@@ -18,7 +18,7 @@ from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.clients.sent_operations import only_reads
 from planc_runtime.history.operation import Operation
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.compound_expr import Call, Items, Record, Text
+from planc_runtime.plan.compound_expr import Call, ComputedRecord, Items, Record, Text
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.requests import Command, Http, Line, ProtocolRequest, Query, Redis
@@ -110,7 +110,7 @@ def _literals(part: Any) -> Iterator[str]:
         case str():
             yield part
             return
-        case Record(fields=fields) | (Mapping() as fields):
+        case Record(fields=fields) | ComputedRecord(fields=fields) | (Mapping() as fields):
             inner = (*fields, *fields.values())
         case Http():
             inner = (part.path, part.json, part.body)

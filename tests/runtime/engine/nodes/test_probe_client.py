@@ -7,7 +7,8 @@ import asyncio
 import pytest
 
 from planc_runtime.clients import HttpRequest
-from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed, names_of
+from planc_runtime.clients.http_body import fields_of
+from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed
 
 STATUS = HttpRequest("GET", "/status")
 
@@ -52,7 +53,7 @@ def test_the_connection_is_reused() -> None:
             return [await asker.ask(STATUS, 5.0) for _ in range(2)], server.connections
 
     answers, connections = asyncio.run(asked())
-    assert [names_of(answer)["json"] for answer in answers] == [1, 2]
+    assert [fields_of(answer)["json"] for answer in answers] == [1, 2]
     assert connections == 1
 
 
