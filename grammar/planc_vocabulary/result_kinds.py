@@ -64,6 +64,10 @@ class ResultKind(StrEnum):
     KEY_NEVER_FOUND = "key_never_found"
     SESSION_LOST = "session_lost"
     UNDECODABLE = "undecodable"
+    PYTEST_ERROR = "pytest_error"
+    """pytest failed the test outside its scenario, as in a fixture, or its process died."""
+    UNEXPECTED_PASS = "unexpected_pass"
+    """A scenario that is marked as a known bug passed."""
 
     UNKNOWN = "unknown"
     """A kind of a later release, or one that an earlier release did not record.

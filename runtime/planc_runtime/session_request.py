@@ -49,6 +49,8 @@ class SessionRequest:
     stretch: float = 1.0
     coverage: bool = False
     new_baseline: bool = False
+    skip_known_bugs: bool = False
+    """True under mutation, about which a scenario that fails anyway proves nothing."""
     phase: int = 0
     """The number of this phase, from 1, or 0 if the run has no phases."""
     phase_tags: str | None = None

@@ -77,8 +77,8 @@ def test_no_gate_excuses_an_error_in_a_fixture(
     done = planc("run")
 
     assert done.status == 1
-    assert f"test_a_moment_passes: {phase} failed: AssertionError: no database" in done.out
-    assert "pytest reported an error in 1 test" in last_line(done.out)
+    assert f"pytest's {phase} failed: AssertionError: no database" in done.out
+    assert "1 scenario ended with an error" in last_line(done.out)
     assert len(etree.parse(project / "reports/small/junit.xml").findall(".//testcase")) == 3
 
 

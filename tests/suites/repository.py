@@ -37,7 +37,7 @@ FILES = {
     ),
 }
 REPORTS = {".": "reports", NESTED: "out/results"}
-_SLOW_PLUGINS = "-p no:pytest-lsp -p no:anyio -p no:hypothesispytest -p no:rerunfailures"
+_SLOW_PLUGINS = "-p no:pytest-lsp -p no:anyio -p no:hypothesispytest"
 
 
 def plan_text(value: int, comments: int = 0) -> str:

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterable
 from planc.gates.input_collection import GateInputs
 from planc.gates.threshold_checks import at_least, gate
 from planc_runtime.results.percentages import percent
-from planc_runtime.results.progress_messages import OK_VERDICTS
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 
 
@@ -22,7 +21,8 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
         return gate("plan coverage", GateVerdict.INCONCLUSIVE, "no plan has `covers`", required)
     ran = _rows_with(inputs, lambda verdict: verdict != "skipped")
     passed = _rows_with(inputs, lambda verdict: verdict == "passed")
-    failed = _rows_with(inputs, lambda verdict: verdict not in OK_VERDICTS)
+    failed = _rows_with(inputs, lambda verdict: verdict not in ("passed", "skipped"))
+    known_bugs = _rows_with(inputs, lambda verdict: verdict == "xfailed")
     covered = (passed - failed) & (rows - set(removed))
     verdict = at_least(len(covered), len(rows), share)
     measured = f"{percent(len(covered) / len(rows))}, {len(covered)} of {len(rows)} rows"
@@ -30,6 +30,8 @@ def plan_coverage(inputs: GateInputs, share: float) -> Gate:
     def reason(row: str) -> str:
         if row in removed:
             return f"it was removed from {removed[row]}"
+        if row in known_bugs:
+            return "it has a known bug"
         if row in named:
             return "not passed" if row in ran else "did not run"
         return "no scenario covers it"

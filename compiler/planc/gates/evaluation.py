@@ -1,7 +1,8 @@
 """Evaluator that applies all configured quality gates to a run and derives the exit status.
 
 A gate passes, fails or is inconclusive. A value that was not measured makes it inconclusive. Rates
-are shares of the scenarios that ran, so skipped scenarios do not count.
+are shares of the scenarios that ran, so skipped scenarios do not count. Known bugs do not count
+toward a success rate.
 """
 
 from __future__ import annotations
@@ -65,12 +66,12 @@ def exit_status(config: Gates, gates: Sequence[Gate], inputs: GateInputs, ungate
     """
     verdicts = {each.verdict for each in gates}
     outcomes = inputs.outcomes
-    if GateVerdict.FAILED in verdicts:
+    if GateVerdict.FAILED in verdicts or any(each.fails_any_run for each in outcomes):
         return FINDINGS
     if ungated == CLEAN and {each.verdict for each in outcomes} == {"skipped"}:
         return SKIPPED
     if ungated != CLEAN and (inputs.not_reached or all(each.ok for each in outcomes)):
-        # No rate excuses a failed teardown, a failure of the session or scenarios that did not run.
+        # No rate excuses a failure of the session or scenarios that did not run.
         return ungated
     status = ungated
     if ungated != CLEAN:

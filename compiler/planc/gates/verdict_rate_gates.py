@@ -26,6 +26,9 @@ def success(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = Tr
     required = f"at least {percent(share)}"
     if not outcomes:
         return gate(name, GateVerdict.INCONCLUSIVE, "no scenario ran", required)
+    outcomes = [each for each in outcomes if not (each.known_bug and each.ok)]
+    if not outcomes:
+        return gate(name, GateVerdict.PASSED, "only known bugs ran", required)
     count = _count(outcomes, "passed")
     below = list(_outliers(outcomes, "passed", lambda low, high: high < share)) if each else []
     verdict = GateVerdict.FAILED if below else at_least(count, len(outcomes), share)

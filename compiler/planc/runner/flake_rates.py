@@ -30,7 +30,7 @@ def flake_rates(outcomes: Iterable[ScenarioResult]) -> list[FlakeRate]:
     """Count the runs of each scenario, excluding skipped runs."""
     ran = [each for each in outcomes if each.verdict != "skipped"]
     return [
-        FlakeRate(runs[0].line, runs[0].title, len(runs), sum(not each.ok for each in runs))
+        FlakeRate(runs[0].line, runs[0].title, len(runs), sum(e.verdict != "passed" for e in runs))
         for runs in by_scenario(ran).values()
     ]
 

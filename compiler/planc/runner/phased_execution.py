@@ -20,7 +20,7 @@ from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, combine, record_errors
 from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
 
-_CONTINUING = frozenset({"passed", "skipped", "inconclusive"})
+_CONTINUING = frozenset({"passed", "skipped", "xfailed", "inconclusive"})
 """The verdicts after which the next phase starts."""
 _LAST_PHASE = "all others"
 """The name of the last phase. It is not a valid expression, so no other phase can have it."""
@@ -151,8 +151,10 @@ def _verdict(phase: RunResult) -> str:
         return _EMPTY
     if seen - _CONTINUING:
         return "failed"
-    if phase.status == 0 or "inconclusive" in seen:
-        return next((each for each in ("inconclusive", "passed") if each in seen), "skipped")
+    if not phase.ended_abruptly and (phase.status == 0 or "inconclusive" in seen):
+        return next(
+            (each for each in ("inconclusive", "passed", "xfailed") if each in seen), "skipped"
+        )
     return "error"
 
 

@@ -158,6 +158,7 @@ def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
 def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
     """Return whether `-x` stopped the run. pytest-xdist reports that as an interrupt."""
     orderly = progress.finished and not progress.running and not progress.error
+    orderly = orderly and all(each.verdict != "interrupted" for each in progress.outcomes)
     return status == INTERRUPTED and orderly and not all(each.ok for each in progress.outcomes)
 
 

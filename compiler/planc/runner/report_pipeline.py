@@ -5,20 +5,19 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Iterator, Sequence
 from contextlib import chdir, contextmanager, suppress
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.errors import UsageError
 from planc.runner.report_dir import as_usage_error
-from planc.runner.result import NO_TESTS, RunResult, record_errors
+from planc.runner.result import NO_TESTS, RunResult, record_errors, signal_name
 from planc.runner.selection import UnaffectedScenario
 from planc_runtime.results import manifest
 from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateResults, write_gates
 from planc_runtime.results.run_summary import RunSummary
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir_lock import ReportDir
 
@@ -71,21 +70,20 @@ class RunReports:
     ) -> None:
         """Analyze a run of the plans with these keys.
 
-        Scenarios that were still running when the run ended are added to `result`, and so is any
-        error in writing the reports.
+        The outcomes of `result` are replaced with the stored ones, from which the reports are
+        rendered too. Any error in writing the reports is added to it.
         """
         with record_errors(result), self._in_project():
-            self._merge(result)
+            merge_concurrent_runs(self._directory)
             if not result.started:
                 self._analyze_not_started(plans, _reason_for_no_start(result))
                 return
             if unaffected and result.outcomes:
                 manifest.record_unaffected(self.folder, map(_omitted, unaffected))
+            if result.ended_abruptly:
+                _record_abrupt_end(self.folder, result.status)
             self._analysis = _analyze(self.folder)
-            if result.progress.running or not result.progress.finished:
-                known = {outcome.folder for outcome in result.outcomes}
-                stored = _stored_results(self._analysis.summary, plans)
-                result.outcomes.extend(each for each in stored if each.folder not in known)
+            result.progress.outcomes = stored_results(self._analysis, plans, result.outcomes)
 
     def analyze_unaffected(self, unaffected: Sequence[UnaffectedScenario], reason: str) -> None:
         """Analyze a run in which no change affects any scenario. Raises UsageError."""
@@ -116,15 +114,6 @@ class RunReports:
         if (self.folder / "index.html").is_file():
             manifest.record_not_started(self.folder, plans, reason)
             self._analysis = _analyze(self.folder)
-
-    def _merge(self, result: RunResult) -> None:
-        before = self.folder
-        merge_concurrent_runs(self._directory)
-        if self.folder != before:
-            result.progress.outcomes = [
-                replace(outcome, because=outcome.because.replace(f"/{before.name}/", "/"))
-                for outcome in result.outcomes
-            ]
 
     @contextmanager
     def _in_project(self) -> Iterator[None]:
@@ -160,22 +149,25 @@ def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
     )
 
 
-def _stored_results(summary: RunSummary, plans: Sequence[str]) -> list[ScenarioResult]:
-    return [
-        ScenarioResult(
-            id=row.test,
-            plan=plan.plan,
-            title=row.title,
-            line=row.line,
-            verdict=row.verdict.value,
-            because=row.because,
-            wall=row.wall,
-            folder=row.folder,
-            replay=row.replay,
-            seed=row.seed,
-            skip=row.skip,
-        )
-        for plan in summary.plans
-        if plan.plan in plans
-        for row in plan.scenarios
-    ]
+def _record_abrupt_end(reports: Path, status: int) -> None:
+    """Give the unfinished scenarios the cause, which only the parent of pytest knows."""
+    from planc_runtime.report.results_reader import read_run
+
+    how = f"was killed by {signal_name(-status)}" if status < 0 else f"exited with status {status}"
+    for each in read_run(reports).scenarios:
+        if each.summary.verdict is ScenarioVerdict.INTERRUPTED:
+            each.summary.because = f"pytest {how} before the scenario ended"
+            with suppress(OSError):
+                each.summary.write(each.folder)
+
+
+def stored_results(
+    analysis: Analysis, plans: Sequence[str], announced: Sequence[ScenarioResult] = ()
+) -> list[ScenarioResult]:
+    """Return one result for each scenario folder of these plans, and any that was not stored."""
+    results = {each.folder: each for each in announced}
+    for plan in analysis.run.current:
+        for each in plan.scenarios if plan.key in plans else ():
+            folder = each.folder.relative_to(analysis.run.folder).as_posix()
+            results[folder] = ScenarioResult.of(each.summary.test, each.summary, folder)
+    return list(results.values())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -110,10 +111,15 @@ class RunResult:
         return self.progress.expected is not None or bool(self.outcomes)
 
     @property
+    def ended_abruptly(self) -> bool:
+        """True if pytest was killed or exited during its tests, with whatever status."""
+        return self.progress.expected is not None and not self.progress.finished
+
+    @property
     def completed(self) -> bool:
         """True if the run ended normally, so that its verdicts decide the exit status."""
         normal = self.status == 0 or (self.status == 1 and bool(self.outcomes))
-        return normal and not self.interrupted and not self.progress.error
+        return normal and not (self.interrupted or self.ended_abruptly or self.progress.error)
 
 
 @contextmanager
@@ -139,7 +145,7 @@ def combine(parts: Sequence[RunResult]) -> RunResult:
         test_errors=[error for each in ran for error in each.progress.test_errors],
         error=last.error,
         help=last.help,
-        finished=last.finished,
+        finished=last.finished and not any(each.ended_abruptly for each in ran),
     )
     # A part that could not run takes precedence over a part that failed.
     status = max((each.status for each in ran), key=lambda each: (each not in (0, 1), each))
@@ -147,9 +153,16 @@ def combine(parts: Sequence[RunResult]) -> RunResult:
     return RunResult(status, progress, wall, any(each.interrupted for each in parts))
 
 
+def signal_name(number: int) -> str:
+    try:
+        return signal.Signals(number).name
+    except ValueError:
+        return f"signal {number}"
+
+
 def totals(outcomes: Sequence[ScenarioResult]) -> str:
     """Return the number of scenarios by verdict: "1 failed, 3 passed"."""
     counts = Counter(outcome.verdict for outcome in outcomes)
-    text = ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))
     unavailable = sum(outcome.unavailable for outcome in outcomes)
-    return f"{text} ({unavailable} unavailable)" if unavailable else text
+    notes = {"skipped": f" ({unavailable} unavailable)"} if unavailable else {}
+    return ", ".join(f"{n} {each}{notes.get(each, '')}" for each, n in sorted(counts.items()))

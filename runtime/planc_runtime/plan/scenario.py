@@ -68,6 +68,8 @@ class ScenarioDeclaration:
     """The scenario's `stress` setting, or else the plan's. None leaves it to the backend."""
     stated_facts: Facts | None = None
     """The facts that the compiler has emitted."""
+    xfail: str = ""
+    """The known bug because of which the scenario is expected to fail."""
 
     @cached_property
     def facts(self) -> Facts:
@@ -278,6 +280,7 @@ def scenario(
     stress: bool | None = None,
     only_on: Sequence[str] = (),
     skip_on: Mapping[str, str] | None = None,
+    xfail: str = "",
     mortal: bool = False,
     idle_faults: bool = False,
     units: Mapping[str, str] | None = None,
@@ -314,6 +317,7 @@ def scenario(
             stress=plan.stress if stress is None else stress,
             only_on=tuple(only_on),
             skip_on=skip_on or {},
+            xfail=xfail,
             mortal=mortal,
             idle_faults=idle_faults,
             parameters=getattr(body, PARAMETERS, ()),

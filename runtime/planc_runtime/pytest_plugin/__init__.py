@@ -35,6 +35,7 @@ from planc_runtime.pytest_plugin.execution import pytest_pyfunc_call as pytest_p
 from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
+from planc_runtime.pytest_plugin.execution import pytest_runtest_setup as pytest_runtest_setup
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc, turn_off_junit
 from planc_runtime.pytest_plugin.project_outputs import (
     pytest_load_initial_conftests as pytest_load_initial_conftests,

@@ -12,22 +12,75 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from _pytest.skipping import xfailed_key
 
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of
-from planc_runtime.pytest_plugin.scenario_items import REPEAT, declaration_of, test_name
-from planc_runtime.pytest_plugin.session import RESULT_ATTRIBUTE, SESSION, Session, request_of
-from planc_runtime.results.progress_messages import ScenarioResult, encode
+from planc_runtime.pytest_plugin.scenario_items import (
+    DECLARATION,
+    NOTE,
+    ReportNote,
+    declaration_of,
+    parameters_of,
+    repetition_of,
+    test_name,
+)
+from planc_runtime.pytest_plugin.session import SESSION, Session, request_of
 from planc_vocabulary.controls.argument_parser import SURVEY
 from planc_vocabulary.startup_tuning import resume_collections
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.options import Options, Test
     from planc_runtime.plan.scenario import ScenarioDeclaration
+    from planc_runtime.results.redaction import Redactor
     from planc_runtime.results.summary import ScenarioSummary
 
-_SUMMARY = pytest.StashKey[tuple[Any, Path, Path]]()
-"""A scenario's summary, its folder and the report directory."""
+_SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
+_FOLDER = pytest.StashKey[str]()
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
+    """Give a scenario its summary before a mark, a hook or a fixture can end its test."""
+    is_dry = item.config.getoption("setuponly", False)
+    if isinstance(item, pytest.Function) and declaration_of(item) is not None and not is_dry:
+        item.stash[_SUMMARY] = None
+        # The same error recurs in the setup or in the run, where it is reported.
+        with suppress(Exception):
+            declaration = _imported_declaration(item)
+            if declaration.xfail and _FOLDER not in item.stash:
+                mark = pytest.mark.xfail(reason=declaration.xfail, strict=True)
+                item.add_marker(mark, append=False)
+            _write_initial_summary(item, declaration)
+    return (yield)
+
+
+def _imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
+    """Return the whole declaration. Until its setup, a test may have only that of an index."""
+    parent: Any = item.parent
+    declaration: ScenarioDeclaration = getattr(getattr(parent.obj, item.originalname), DECLARATION)
+    return declaration
+
+
+def _write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
+    from planc_runtime.engine.scenario_folder import copy_plan, reset_folder, scenario_folder
+    from planc_runtime.engine.verdicts.scenario_verdict import initial_summary
+
+    options, test = _options(item, declaration), _test(item)
+    folder = scenario_folder(declaration.plan.key, test, options)
+    item.stash[_FOLDER] = str(folder)
+    reset_folder(folder)
+    initial_summary(declaration, _parameters(item, declaration), options, test).write(folder)
+    copy_plan(declaration.plan, folder)
+    _redactor().folder(folder)
+
+
+def _redactor() -> Redactor:
+    from planc_runtime.plan.environment_variables import secret_values
+    from planc_runtime.results.redaction import Redactor
+
+    return Redactor(secret_values())
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -39,6 +92,10 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
     from planc_runtime.results.summary import ScenarioVerdict
 
+    if request_of(pyfuncitem.config).skip_known_bugs and (
+        mark := pyfuncitem.stash.get(xfailed_key, None)
+    ):
+        pytest.xfail(mark.reason)
     summary = _run(pyfuncitem, declaration)
     if summary.verdict is ScenarioVerdict.SKIPPED:
         pytest.skip(summary.because)
@@ -48,18 +105,33 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
 
 
 def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSummary:
-    from planc_runtime.engine.options import Options, Test
     from planc_runtime.engine.run import run_scenario
     from planc_runtime.errors import PlancError
-    from planc_runtime.plan.entities import uses_compose
 
     resume_collections()
+    options, plan = _options(item, declaration), plan_of(item)
+    assert plan is not None
+    parameters = _parameters(item, declaration)
+    try:
+        # Commands and planc.yaml are found from the working directory, which `planc run` also sets.
+        with _host_lock(item, options.backend), chdir(plan.root):
+            summary, _ = run_scenario(declaration, parameters, options, _test(item))
+    except PlancError as error:
+        pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
+    item.stash[_SUMMARY] = summary
+    return summary
+
+
+def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:
+    from planc_runtime.engine.options import Options
+    from planc_runtime.plan.entities import uses_compose
+
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
     request, plan = request_of(item.config), plan_of(item)
     assert plan is not None
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
-    options = Options(
+    return Options(
         backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
         seed=request.seed,
         simulator=request.simulator,
@@ -78,17 +150,17 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         points=Path(request.points) if request.points else None,
         debug=bool(item.config.getoption("usepdb", False)),
     )
-    names = [name for columns, _ in declaration.parameters for name in columns]
-    parameters = {name: item.funcargs[name] for name in names}
-    test = Test(test_name(item), item.nodeid, _repetition(item))
-    try:
-        # Commands and planc.yaml are found from the working directory, which `planc run` also sets.
-        with _host_lock(item, options.backend), chdir(plan.root):
-            summary, folder = run_scenario(declaration, parameters, options, test)
-    except PlancError as error:
-        pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
-    item.stash[_SUMMARY] = (summary, folder, options.reports)
-    return summary
+
+
+def _parameters(item: pytest.Function, declaration: ScenarioDeclaration) -> dict[str, Any]:
+    values = parameters_of(item)
+    return {name: values[name] for columns, _ in declaration.parameters for name in columns}
+
+
+def _test(item: pytest.Function) -> Test:
+    from planc_runtime.engine.options import Test
+
+    return Test(test_name(item), item.nodeid, repetition_of(item))
 
 
 def _host_lock(item: pytest.Function, backend: str) -> AbstractContextManager[None]:
@@ -99,53 +171,74 @@ def _host_lock(item: pytest.Function, backend: str) -> AbstractContextManager[No
     return host_lock(item.config.rootpath, exclusive=exclusive)
 
 
-def _repetition(item: pytest.Function) -> int:
-    callspec = getattr(item, "callspec", None)
-    return 0 if callspec is None else int(callspec.params.get(REPEAT, 0))
-
-
-@pytest.hookimpl(wrapper=True)
+@pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Replace a failure's traceback with the plan's lines, and attach the scenario's result."""
-    if _SUMMARY in item.stash and call.excinfo is not None and _is_verdict(call.excinfo.value):
+    """Replace a failure's traceback with the plan's lines, and attach a `ReportNote`."""
+    if _SUMMARY not in item.stash:
+        return (yield)
+    summary = item.stash[_SUMMARY] if call.when == "call" else None
+    error = None if call.excinfo is None else call.excinfo.value
+    failure = summary if error is not None and _is_verdict(error) else None
+    if failure is not None:
         # pytest would search every module for the source of a traceback that is not shown.
-        vars(item)["repr_failure"] = lambda *_: _representation(item, item.stash[_SUMMARY][0])
+        vars(item)["repr_failure"] = lambda *_: _representation(item, failure)
     try:
         report = yield
     finally:
         vars(item).pop("repr_failure", None)
-    if _SUMMARY not in item.stash:
-        return report
-    summary, folder, reports = item.stash[_SUMMARY]
-    if call.when != "call":
-        if report.failed and call.excinfo is not None:
-            _record_teardown_error(summary, folder, call.excinfo.exconly())
-        return report
-    name = folder.relative_to(reports).as_posix()
-    vars(report)[RESULT_ATTRIBUTE] = encode(ScenarioResult.of(item.nodeid, summary, name))
-    if report.failed and call.excinfo is not None and _is_verdict(call.excinfo.value):
+    is_strict = summary is not None and error is None and _defer_unexpected_pass(item, report)
+    _reject_excused_error(report, error, failure)
+    reason = getattr(report, "wasxfail", None)
+    vars(report)[NOTE] = ReportNote(
+        folder=item.stash.get(_FOLDER, ""),
+        is_verdict=failure is not None,
+        exception="" if failure else _redactor().data(_message_of(call)),
+        known_bug="" if reason is None else str(reason) or "it has the tag or mark `xfail`",
+        is_strict=is_strict,
+    )._asdict()
+    if report.failed and failure is not None:
         from planc_runtime.debugger import DebuggerState
 
-        report.longrepr = _representation(item, summary)
+        report.longrepr = _representation(item, failure)
         if DebuggerState.inspected:
             # The debugger already stopped at the failure. pytest's would stop after the teardown.
             call.excinfo = None
-    elif report.skipped:
+    elif report.skipped and summary is not None and reason is None:
         report.longrepr = (str(item.path), item.location[1] or 0, f"Skipped: {summary.because}")
     return report
 
 
-def _record_teardown_error(summary: ScenarioSummary, folder: Path, error: str) -> None:
-    """Keep the reports from showing a pass for a test that pytest counts as an error."""
+def _defer_unexpected_pass(item: pytest.Item, report: pytest.TestReport) -> bool:
+    """Leave the pass of a strict `xfail` to the controller, which sees all repetitions."""
+    mark = item.stash.get(xfailed_key, None)
+    if mark is None or not mark.strict or item.config.getoption("runxfail"):
+        return False
+    report.outcome, report.longrepr, report.wasxfail = "passed", None, mark.reason
+    return True
+
+
+def _reject_excused_error(
+    report: pytest.TestReport, error: BaseException | None, failure: ScenarioSummary | None
+) -> None:
+    """Let `xfail` excuse only the verdict `failed`. pytest accepts any exception in any phase."""
     from planc_runtime.results.summary import ScenarioVerdict
 
-    if summary.verdict is ScenarioVerdict.PASSED:
-        summary.verdict = ScenarioVerdict.ERROR
-        summary.because = f"the teardown of a pytest fixture failed: {error}"
-        with suppress(OSError):
-            summary.write(folder)
+    is_error = error is not None and not isinstance(error, pytest.xfail.Exception)
+    is_bug = failure is not None and failure.verdict is ScenarioVerdict.FAILED
+    if is_error and not is_bug and vars(report).pop("wasxfail", None) is not None:
+        report.outcome = "failed"
+
+
+def _message_of(call: pytest.CallInfo[None]) -> str:
+    if call.excinfo is None:
+        return ""
+    error = call.excinfo.value
+    if isinstance(error, pytest.FixtureLookupError):
+        return f"the fixture `{error.argname}` was not found"
+    is_plain = isinstance(error, pytest.skip.Exception | pytest.fail.Exception)
+    return str(error) if is_plain else call.excinfo.exconly()
 
 
 def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSummary:

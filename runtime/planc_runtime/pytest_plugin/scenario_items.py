@@ -3,17 +3,79 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
     import pytest
 
     from planc_runtime.plan.scenario import ScenarioDeclaration
+    from planc_runtime.pytest_plugin.report_folders import PlanInProject
 
 DECLARATION = "planc_scenario"
 """The attribute of the function that holds the scenario."""
 REPEAT = "planc_repeat"
 """The parameter that numbers the repetitions of a scenario."""
+NOTE = "planc"
+"""The attribute of a test report that has the fields of a `ReportNote`."""
+
+
+class CollectedTest(NamedTuple):
+    """One run of a scenario, as far as the controller of pytest-xdist needs to know it."""
+
+    node_id: str
+    plan: PlanInProject
+    name: str
+    repeat: int
+    fields: dict[str, str]
+    """See `fields_of`."""
+    uncollected: tuple[bool, str] | None = None
+    """If pytest made no test for it: whether that was a skip or an error, and its text."""
+
+    @property
+    def case(self) -> tuple[PlanInProject, str]:
+        """What all repetitions of a test share."""
+        return self.plan, self.name
+
+
+class ReportNote(NamedTuple):
+    """What the process that ran a scenario adds to a report for the controller."""
+
+    folder: str = ""
+    """The scenario's folder. Node ids outside the rootdir may not be unique."""
+    is_verdict: bool = False
+    """True if the phase failed only because the scenario did not pass."""
+    exception: str = ""
+    """The message of any other exception, without secrets."""
+    known_bug: str = ""
+    is_strict: bool = False
+    """True if the scenario must not pass."""
+
+
+def note_of(report: pytest.TestReport) -> ReportNote:
+    return ReportNote(**getattr(report, NOTE, {}))
+
+
+def fields_of(declaration: ScenarioDeclaration, title: str) -> dict[str, str]:
+    """Return the fields that identify a scenario in `OmittedScenario` and `ScenarioSummary`."""
+    from planc_runtime.plan.sourcemap import locate
+
+    plan, location = declaration.plan, declaration.location
+    return {
+        "plan": plan.key,
+        "plan_title": plan.title,
+        "source": plan.source,
+        "title": title,
+        "line": str(locate(location, plan.source)) if location else "",
+        "severity": declaration.severity or plan.severity,
+    }
+
+
+def parameters_of(item: pytest.Item) -> dict[str, Any]:
+    return dict(getattr(getattr(item, "callspec", None), "params", {}))
+
+
+def repetition_of(item: pytest.Item) -> int:
+    return int(parameters_of(item).get(REPEAT, 0))
 
 
 def declaration_of(item: object) -> ScenarioDeclaration | None:
@@ -31,9 +93,7 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     from planc_runtime.plan.scope import Scope
 
     try:
-        return render_template(
-            title, Scope(dict(getattr(getattr(item, "callspec", None), "params", {})))
-        )
+        return render_template(title, Scope(parameters_of(item)))
     except PlancError:
         # The error is reported when the scenario runs.
         return str(title.describe()).strip('"')

@@ -7,6 +7,7 @@ import os
 import tempfile
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import chdir, contextmanager, suppress
+from enum import StrEnum
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 
@@ -15,23 +16,39 @@ import pytest
 from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.duplicates import remove_duplicates
+from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import PlanInProject, plan_of, report_folders
-from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_repetition, title_of
+from planc_runtime.pytest_plugin.scenario_items import (
+    CollectedTest,
+    declaration_of,
+    fields_of,
+    repetition_of,
+    test_name,
+    title_of,
+)
 from planc_runtime.results import progress_messages
 from planc_runtime.session_request import TERMINAL_VARIABLE, SessionRequest
+from planc_vocabulary.controls.argument_parser import SURVEY
 from planc_vocabulary.report_dir_lock import ReportDir
 from planc_vocabulary.system_calls.descriptors import descriptor_of_parent
 
 if TYPE_CHECKING:
-    from planc_runtime.plan.scenario import ScenarioDeclaration
+    from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
 
 SESSION = "planc-session"
 """The name under which `Session` is registered with pytest's plug-in manager."""
-RESULT_ATTRIBUTE = "planc"
-"""The attribute of a test report that carries the scenario's progress line to the controller."""
 _COLLECTED = "planc_collected"
 """The key of the file in which a pytest-xdist worker passes on the scenarios that it collected."""
 _NOT_REACHED = "the run ended before it began"
+_Key = tuple[str, PlanInProject]
+"""A node id with its plan. Node ids outside the rootdir may not be unique."""
+_KEY = pytest.StashKey[_Key]()
+
+
+class _Choice(StrEnum):
+    NOW = "now"
+    OTHER_PHASE = "other phase"
+    DESELECTED = "deselected"
 
 
 def request_of(config: pytest.Config) -> SessionRequest:
@@ -47,16 +64,19 @@ class Session:
         self.run_id: str = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
         """The same in all workers of one session."""
         self._progress_file: IO[str] | None = None
-        self._begun = False
+        self._recorder: ResultRecorder | None = None
+        """It exists in the controller, once the run has begun."""
         self._locked: dict[Path, ReportDir] = {}
         """The report directories that this session has locked. A runner holds its own lock."""
         self._indexes: list[Path] = []
-        self._collected: dict[str, dict[str, str]] = {}
-        """The `OmittedScenario` fields of every collected scenario, by node id."""
-        self._selected: dict[tuple[str, PlanInProject], bool] = {}
-        """Whether each scenario is selected. Node ids outside the rootdir may not be unique."""
+        self._collected: dict[_Key, CollectedTest] = {}
+        self._choices: dict[_Key, _Choice] = {}
+        self._uncollected: list[CollectedTest] = []
         self._folders: dict[PlanInProject, Path] = {}
-        self._started: set[str] = set()
+        self._unstarted: dict[str, CollectedTest] = {}
+        self._exit_reason = ""
+        self._correction = ""
+        """The reason why the results overrule pytest's exit status."""
 
     @property
     def _request(self) -> SessionRequest:
@@ -72,10 +92,23 @@ class Session:
                 progress_messages.TerminalRequested()
             )
 
+    @pytest.hookimpl(wrapper=True, tryfirst=True)
+    def pytest_make_collect_report(
+        self, collector: pytest.Collector
+    ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+        report = yield
+        if not report.passed and self._request.phase <= 1:
+            from planc_runtime.pytest_plugin.uncollected import uncollected_tests
+
+            self._uncollected += uncollected_tests(collector, report)
+        return report
+
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
         """Narrow the selection to this phase, after all other plug-ins have deselected tests."""
         remove_duplicates(self._config, items)
+        # A plug-in may remove tests without calling `pytest_deselected`.
+        self._record(items, _Choice.DESELECTED)
         yield
         selected = list(items)
         if tags := self._request.phase_tags:
@@ -86,46 +119,55 @@ class Session:
             in_phase = set(items)
             later = [item for item in selected if item not in in_phase]
             self._config.hook.pytest_deselected(items=later)
-        self._record(selected, _NOT_REACHED)
+            self._record(later, _Choice.OTHER_PHASE)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         """Tell the controller, which collects nothing, before xdist lets it start the tests."""
+        self._record(session.items, _Choice.NOW)
+        plans = {plan for _, plan in self._collected}
+        for test in self._uncollected:
+            if test.plan not in plans:
+                self._add(test, _Choice.NOW)
         path = getattr(self._config, "workerinput", {}).get(_COLLECTED)
         if path is not None and self._collected:
-            selected = [
-                [node_id, str(plan.root), plan.source, plan.key, is_selected]
-                for (node_id, plan), is_selected in self._selected.items()
+            rows = [
+                [self._choices[node_id, plan], node_id, str(plan.root), plan.source, plan.key, rest]
+                for node_id, plan, *rest in self._collected.values()
             ]
-            count = sum(declaration_of(item) is not None for item in session.items)
             with suppress(OSError), open(path, "x", encoding="utf-8") as file:
-                json.dump([self._collected, selected, count], file)
+                json.dump(rows, file)
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtestloop(self, session: pytest.Session) -> Generator[None, object, object]:
         """Begin the run only if it will take place, because that removes earlier results."""
         stops = session.testsfailed and not self._config.option.continue_on_collection_errors
         if not self._is_worker and not stops:
-            self._begin(sum(declaration_of(item) is not None for item in session.items))
+            self._begin()
         return (yield)
 
     def pytest_deselected(self, items: Iterable[pytest.Item]) -> None:
-        self._record(items)
+        self._record(items, _Choice.DESELECTED)
 
-    def _record(self, items: Iterable[pytest.Item], because: str = "") -> None:
+    def _record(self, items: Iterable[pytest.Item], choice: _Choice) -> None:
         for item in items:
-            declaration, plan = declaration_of(item), plan_of(item)
-            if declaration is not None and plan is not None:
-                self._selected[item.nodeid, plan] = bool(because)
-                self._collected[item.nodeid] = {
-                    "plan": declaration.plan.key,
-                    "plan_title": declaration.plan.title,
-                    "source": declaration.plan.source,
-                    "title": title_of(item, declaration),
-                    "line": _line_of(declaration),
-                    "severity": declaration.severity or declaration.plan.severity,
-                    "because": because,
-                }
+            if (key := item.stash.get(_KEY, None)) is not None:
+                # pytest-xdist appends the group of a test to its node id.
+                del self._choices[key]
+                test = self._collected.pop(key)._replace(node_id=item.nodeid)
+            elif (declaration := declaration_of(item)) and (plan := plan_of(item)):
+                fields = fields_of(declaration, title_of(item, declaration))
+                test = CollectedTest(
+                    item.nodeid, plan, test_name(item), repetition_of(item), fields
+                )
+            else:
+                continue
+            item.stash[_KEY] = self._add(test, choice)
+
+    def _add(self, test: CollectedTest, choice: _Choice) -> _Key:
+        key = test.node_id, test.plan
+        self._collected[key], self._choices[key] = test, choice
+        return key
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_configure_node(self, node: Any) -> None:
@@ -138,14 +180,14 @@ class Session:
         """Begin the run with the scenarios that the first worker collected."""
         path = Path(node.workerinput[_COLLECTED])
         try:
-            collected, selected, count = json.loads(path.read_text(encoding="utf-8"))
+            rows = json.loads(path.read_text(encoding="utf-8"))
         except OSError:
             return
-        if not self._begun:
-            self._collected = collected
-            for node_id, root, source, key, is_selected in selected:
-                self._selected[node_id, PlanInProject(Path(root), source, key)] = is_selected
-            self._begin(count)
+        if self._recorder is None:
+            for choice, node_id, root, source, key, rest in rows:
+                plan = PlanInProject(Path(root), source, key)
+                self._add(CollectedTest(node_id, plan, *rest), _Choice(choice))
+            self._begin()
 
     # --- report directories
 
@@ -154,36 +196,57 @@ class Session:
         if plan not in self._folders:
             chosen = self._config.getoption("planc_reports")
             folder = None if chosen is None else self._config.invocation_params.dir / chosen
-            self._folders = report_folders({plan, *(p for _, p in self._selected)}, folder)
+            self._folders = report_folders({plan, *(p for _, p in self._collected)}, folder)
         folder = self._folders[plan]
         return self._locked[folder].folder if folder in self._locked else folder
+
+    def _folder_of(self, test: CollectedTest, request: SessionRequest) -> Path:
+        from planc_runtime.engine.options import Options, Test
+        from planc_runtime.engine.scenario_folder import scenario_folder
+
+        control = request.control_for(f"{test.plan.source}::{test.name}")
+        options = Options(
+            reports=self.reports_of(test.plan),
+            plant=request.plant,
+            control=None if control == SURVEY else control,
+        )
+        return scenario_folder(test.plan.key, Test(test.name, repeat=test.repeat), options)
 
     def _selected_plans(self) -> dict[Path, list[PlanInProject]]:
         """Return the plans of the run, including those of later phases, by their directory."""
         found: dict[Path, list[PlanInProject]] = {}
-        for (_, plan), is_selected in self._selected.items():
-            if is_selected:
+        for (_, plan), choice in self._choices.items():
+            if choice is not _Choice.DESELECTED:
                 found.setdefault(self.reports_of(plan), []).append(plan)
         return found
 
-    def _begin(self, count: int) -> None:
+    def _begin(self) -> None:
+        tests = [each for key, each in self._collected.items() if self._choices[key] is _Choice.NOW]
         option = self._config.option
-        if not count or option.collectonly or getattr(option, "setuponly", False):
+        if not tests or option.collectonly or getattr(option, "setuponly", False):
             return
+        from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
         from planc_runtime.results.manifest import begin_run, continue_run
 
         request = self._request
         if request.lock_fd is None:
             for reports in self._selected_plans():
                 self._lock(reports)
-        self._begun = True
         prepare = continue_run if request.phase > 1 else begin_run
         selected = self._selected_plans()
         with self._exit_on_error():
             for reports, plans in selected.items():
                 prepare(reports, {plan.key for plan in plans}, new_baseline=request.new_baseline)
+                # A session that is killed must still have accounted for every scenario.
+                self._record_omitted(reports)
+        by_folder = {self._folder_of(each, request): each for each in tests}
+        self._recorder = ResultRecorder(by_folder, request.backend, self._emit)
+        self._unstarted = {each.node_id: each for each in tests}
         first = str(next(iter(selected), request.reports))
-        self._emit(progress_messages.SessionStarted(count, request.backend, request.seed, first))
+        self._emit(
+            progress_messages.SessionStarted(len(tests), request.backend, request.seed, first)
+        )
+        self._recorder.add_uncollected()
 
     def _lock(self, reports: Path) -> None:
         """Lock a report directory, or switch to a side directory if another run holds it."""
@@ -203,8 +266,8 @@ class Session:
     # --- execution
 
     def pytest_runtest_logstart(self, nodeid: str) -> None:
-        self._started.add(nodeid)
-        if not self._is_worker and (row := self._collected.get(nodeid)):
+        if test := self._unstarted.pop(nodeid, None):
+            row = test.fields
             self._emit(
                 progress_messages.ScenarioStarted(nodeid, row["plan"], row["title"], row["line"])
             )
@@ -228,48 +291,71 @@ class Session:
                 progress_messages.ScenarioAdvanced(node_id, "drive", event["text"], event["t"])
             )
 
-    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        line = getattr(report, RESULT_ATTRIBUTE, None)
-        if line is not None and not self._is_worker:
-            self._write_line(line)
-        elif report.failed and self._begun:
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> Generator[None]:
+        if self._recorder is not None and not self._recorder.add(report) and report.failed:
             crash = getattr(report.longrepr, "reprcrash", None)
             text = (crash.message if crash else report.longreprtext).strip().partition("\n")[0]
             self._emit(progress_messages.ErrorInTest(report.nodeid, report.when or "", text))
-            if report.when == "setup":
-                # The reports list it as not run, instead of omitting it.
-                self._started.discard(report.nodeid)
+        return (yield)
 
     # --- completion
 
+    def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+        if isinstance(excinfo.value, pytest.exit.Exception):
+            self._exit_reason = f"`pytest.exit` ended the run: {excinfo.value.msg}"
+        elif parent_watchdog.parent_is_gone():
+            self._exit_reason = "the planc command that started the run was killed"
+
     @pytest.hookimpl(trylast=True)
-    def pytest_sessionfinish(self, exitstatus: int) -> None:
-        if not self._begun:
+    def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
+        if self._recorder is None:
             return
+        self._recorder.close(self._exit_reason)
+        if (status := self._status_of(self._recorder, exitstatus)) != exitstatus:
+            session.exitstatus = status
+        if not self._recorder.is_complete and (reason := self._exit_reason or self._correction):
+            self._emit(progress_messages.SessionError(reason, "the report lists what did not run"))
         request = self._request
         # A runner that was killed can no longer render the reports that it deferred.
         renders = (request.render_reports or parent_watchdog.parent_is_gone()) and not request.phase
         with self._exit_on_error():
             for reports, plans in self._selected_plans().items():
-                self._record_omitted(reports, later_phase=request.phase > 1)
+                self._record_omitted(reports)
                 if renders:
                     # Coverage reports name files relative to the working directory.
                     with chdir(os.path.commonpath([plan.root for plan in plans])):
                         self._render_reports(reports)
-        self._emit(progress_messages.SessionFinished(int(exitstatus)))
+        self._emit(progress_messages.SessionFinished(int(status)))
         if self._progress_file is not None:
             self._progress_file.close()
 
-    def _record_omitted(self, reports: Path, *, later_phase: bool) -> None:
+    def _status_of(self, recorder: ResultRecorder, status: int) -> int:
+        """Return the exit status, which is 0 only if the recorded results allow it."""
+        if status == pytest.ExitCode.NO_TESTS_COLLECTED and is_started_by_planc(self._config):
+            status = pytest.ExitCode.OK  # All modules were skipped.
+        if status == pytest.ExitCode.OK and not recorder.is_complete:
+            self._correction = "pytest ended before all selected scenarios had run"
+            return pytest.ExitCode.INTERRUPTED
+        if status == pytest.ExitCode.OK and not recorder.is_ok:
+            self._correction = "a scenario did not pass, although pytest counted no failure"
+            return pytest.ExitCode.TESTS_FAILED
+        return status
+
+    def _record_omitted(self, reports: Path) -> None:
         from planc_runtime.results.manifest import OmittedScenario, record_omitted
 
+        request = self._request
         # A repeated test is listed once, however many of its repetitions did not start.
-        rows = {
-            strip_repetition(node_id): OmittedScenario.model_validate(self._collected[node_id])
-            for node_id, plan in self._selected
-            if node_id not in self._started and self.reports_of(plan) == reports
-        }
-        record_omitted(reports, rows.values(), later_phase=later_phase)
+        rows: dict[object, OmittedScenario] = {}
+        for key, test in self._collected.items():
+            if self.reports_of(test.plan) == reports:
+                row = rows.setdefault(test.case, OmittedScenario.model_validate(test.fields))
+                if self._choices[key] is not _Choice.DESELECTED:
+                    row.because = _NOT_REACHED
+                    folder = self._folder_of(test, request)
+                    row.folders.append(folder.relative_to(reports).as_posix())
+        record_omitted(reports, rows.values(), later_phase=request.phase > 1)
 
     def _render_reports(self, reports: Path) -> None:
         from planc_runtime.report import assemble
@@ -284,6 +370,8 @@ class Session:
             self._indexes.append(assemble(directory.folder).index)
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        if self._correction:
+            terminalreporter.write_line(f"planc: {self._correction}", red=True)
         for index in self._indexes:
             terminalreporter.write_line(f"planc report: {index}")
 
@@ -336,10 +424,3 @@ def _no_wait(path: str, flags: int) -> int:
 
 def _tag_matcher(item: pytest.Item) -> Any:
     return lambda tag: item.get_closest_marker(tag) is not None
-
-
-def _line_of(declaration: ScenarioDeclaration) -> str:
-    from planc_runtime.plan.sourcemap import locate
-
-    location = declaration.location
-    return str(locate(location, declaration.plan.source)) if location else ""

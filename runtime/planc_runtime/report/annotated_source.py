@@ -18,7 +18,14 @@ NOT_REACHED = "not reached"
 WORST_FIRST = ("failed", "inconclusive", NOT_REACHED, "passed")
 TRIGGERED_STATEMENT = re.compile(r"\s*(at|when|after|every)\b")
 """A statement that may never be triggered although its block ran to the end."""
-ENDED = frozenset({ScenarioVerdict.PASSED, ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE})
+ENDED = frozenset(
+    {
+        ScenarioVerdict.PASSED,
+        ScenarioVerdict.FAILED,
+        ScenarioVerdict.XFAILED,
+        ScenarioVerdict.INCONCLUSIVE,
+    }
+)
 
 TOKENS = re.compile(
     r"""(?P<comment>\#.*$)|(?P<string>"(?:[^"\\]|\\.)*"?)|(?P<number>\b\d+(?:\.\d+)?(?:%|[a-zA-Z]+(?:/s)?|/s)?)

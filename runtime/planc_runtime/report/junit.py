@@ -3,7 +3,8 @@
 The schema allows properties only on a suite. A scenario's properties are therefore prefixed with
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.
 `inconclusive` is a failure of its own type, because it must never let a build pass.
-A skip for a missing program or capability has the type `unavailable`.
+A skip for a missing program or capability has the type `unavailable`, and a known bug is a skip
+of the type `xfailed`.
 """
 
 from __future__ import annotations
@@ -33,8 +34,8 @@ def render(plan: PlanReport) -> str:
     suite = TestSuite(plan.title, cases, package=plan.key, properties=_properties(plan))
     element = suite_element(suite)
     for case, scenario in zip(element.iter("testcase"), plan.scenarios, strict=False):
-        if scenario.summary.skip == "unavailable" and (skipped := case.find("skipped")) is not None:
-            skipped.set("type", "unavailable")
+        if scenario.summary.skip != "declared" and (skipped := case.find("skipped")) is not None:
+            skipped.set("type", scenario.summary.skip or scenario.summary.verdict.value)
     return junit_document([element])
 
 
@@ -87,6 +88,8 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
             pass
         case ScenarioVerdict.SKIPPED:
             case.add_skipped_info(reason)
+        case ScenarioVerdict.XFAILED:
+            case.add_skipped_info(f"known bug: {summary.known_bug}", describe(summary))
         case ScenarioVerdict.ERROR | ScenarioVerdict.INTERRUPTED:
             case.add_error_info(reason, describe(summary), summary.verdict.value)
         case ScenarioVerdict.FAILED | ScenarioVerdict.INCONCLUSIVE:
@@ -147,6 +150,7 @@ def _powers(summary: ScenarioSummary) -> Iterator[str]:
 
 def _system_out(summary: ScenarioSummary) -> str:
     lines = [f"{name}: {value}" for name, value in _scenario_properties(summary).items() if value]
+    lines += summary.caveats
     if summary.replay:
         lines.append(f"replay: {summary.replay}")
     return "\n".join(lines)

@@ -35,6 +35,7 @@ SIGN = {
     ScenarioVerdict.ERROR: "💥",
     ScenarioVerdict.INCONCLUSIVE: "❔",
     ScenarioVerdict.INTERRUPTED: "✋",
+    ScenarioVerdict.XFAILED: "🐞",
     ScenarioVerdict.SKIPPED: "⏭️",
 }
 LEFT_OUT = 20
@@ -179,7 +180,10 @@ def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
     shown = [
         each
         for each in plan.scenarios
-        if level.is_success or not each.is_success or each.summary.idle_faults
+        if level.is_success
+        or not each.is_success
+        or each.summary.idle_faults
+        or each.summary.known_bug
     ]
     if shown:
         yield from (
@@ -226,7 +230,7 @@ def _row(scenario: ScenarioReport) -> str:
         escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),
-        escape(in_short(summary) or idle),
+        escape("; ".join(filter(None, (in_short(summary) or idle, *summary.caveats)))),
     ]
     return f"| {' | '.join(cells)} |"
 

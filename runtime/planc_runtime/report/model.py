@@ -9,6 +9,7 @@ from functools import cached_property
 from pathlib import Path
 
 from planc_runtime.results.manifest import OmittedScenario, PhaseSummary, RunManifest
+from planc_runtime.results.progress_messages import OK_VERDICTS
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.severities import SEVERITIES
 
@@ -17,12 +18,13 @@ WORST_FIRST = (
     ScenarioVerdict.ERROR,
     ScenarioVerdict.INTERRUPTED,
     ScenarioVerdict.INCONCLUSIVE,
+    ScenarioVerdict.XFAILED,
     ScenarioVerdict.PASSED,
     ScenarioVerdict.SKIPPED,
 )
 """The combined verdict of several scenarios is the first of these that any of them has."""
 
-GREEN = frozenset({ScenarioVerdict.PASSED, ScenarioVerdict.SKIPPED})
+GREEN = frozenset(map(ScenarioVerdict, OK_VERDICTS))
 
 
 @dataclass(frozen=True)
@@ -180,6 +182,8 @@ def worst_verdict(
     seen = {scenario.summary.verdict for scenario in scenarios}
     if cut_short and seen <= GREEN:
         return ScenarioVerdict.INTERRUPTED
+    if ScenarioVerdict.PASSED in seen:
+        seen.discard(ScenarioVerdict.XFAILED)
     return next((v for v in WORST_FIRST if v in seen), ScenarioVerdict.INCONCLUSIVE)
 
 

@@ -59,6 +59,8 @@ def more_details(summary: ScenarioSummary) -> str:
 def _split_reason(summary: ScenarioSummary) -> tuple[str, str]:
     """Return the first sentence of a reason, and the rest."""
     line, _, more = sanitize(summary.because.strip()).partition("\n")
+    if summary.verdict is ScenarioVerdict.XFAILED:
+        return line, more
     first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)
     return first.removesuffix(":"), "\n".join(part for part in (*others, more) if part)
 

@@ -65,7 +65,7 @@ def when(at: float) -> str:
 
 
 def _mark(number: int, run: Run) -> Mark:
-    height = LOW if run.verdict in ("passed", "skipped") else HIGH
+    height = LOW if run.verdict in ("passed", "skipped", "xfailed") else HIGH
     title = (
         f"{when(run.at)}: {run.verdict}, {run.passed} of {run.scenarios} passed or skipped, "
         f"{seconds(run.wall)}"

@@ -45,6 +45,11 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
     match summary.verdict:
         case ScenarioVerdict.PASSED:
             return _passed(summary)
+        case ScenarioVerdict.FAILED if summary.known_bug and deciding is None:
+            return Explanation("that the known bug makes it fail", "it did not", in_short(summary))
+        case ScenarioVerdict.XFAILED if deciding is not None:
+            why = in_short(summary)
+            return Explanation(_expectation_text(deciding), deciding.measured, why, deciding.line)
         case ScenarioVerdict.FAILED if deciding is not None:
             why = _failure_reason(deciding, summary, scenario_events)
             also = tuple(

@@ -61,6 +61,12 @@ class OmittedScenario(Record):
     """The reason why a selected scenario was not reached. It is empty if it was not selected."""
     spared: str = ""
     """The reason why no change can affect the scenario, if `--changed-since` omitted it."""
+    folders: list[str] = Field(default_factory=list)
+    """The folders of a selected scenario's runs, relative to the report directory."""
+
+    def has_begun(self, reports: Path) -> bool:
+        """Return whether every run has a folder, whose summary then replaces this entry."""
+        return bool(self.folders) and all((reports / each).is_dir() for each in self.folders)
 
 
 class PhaseSummary(Record):
@@ -103,7 +109,11 @@ def omission_totals(rows: Iterable[OmittedScenario]) -> list[str]:
 
 def read_manifest(reports: Path) -> RunManifest | None:
     """Return the manifest of the last run, or None if there is no readable one."""
-    return find_record(reports / FILE_NAME, RunManifest, RUN)
+    manifest = find_record(reports / FILE_NAME, RunManifest, RUN)
+    if manifest is not None:
+        # A session that was killed leaves the list with which it began.
+        manifest.did_not_run = [row for row in manifest.did_not_run if not row.has_begun(reports)]
+    return manifest
 
 
 def write_manifest(reports: Path, manifest: RunManifest) -> None:
@@ -141,7 +151,7 @@ def continue_run(reports: Path, plans: Iterable[str], *, new_baseline: bool = Fa
 def record_omitted(
     reports: Path, scenarios: Iterable[OmittedScenario], *, later_phase: bool = False
 ) -> None:
-    """Record the scenarios that a session did not run.
+    """Record the scenarios that a session has not run so far.
 
     After a later phase, a scenario counts as omitted only if no phase ran it. A plan that was
     selected but not reached becomes part of the run.
@@ -153,10 +163,10 @@ def record_omitted(
     if later_phase:
         before = {(row.plan, row.line, row.title) for row in manifest.did_not_run}
         rows = [row for row in rows if (row.plan, row.line, row.title) in before]
-    if rows != manifest.did_not_run:
-        manifest.did_not_run = rows
-        write_manifest(reports, manifest)
-        continue_run(reports, {row.plan for row in rows if row.because})
+    manifest.did_not_run = [row for row in rows if not row.has_begun(reports)]
+    write_manifest(reports, manifest)
+    if added := {row.plan for row in rows if row.because} - set(manifest.plans):
+        continue_run(reports, added)
 
 
 def record_unaffected(reports: Path, scenarios: Iterable[OmittedScenario]) -> None:

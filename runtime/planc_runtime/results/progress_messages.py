@@ -15,10 +15,12 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from planc_runtime.results.summary import ScenarioSummary
 
-OK_VERDICTS = frozenset({"passed", "skipped"})
+OK_VERDICTS = frozenset({"passed", "skipped", "xfailed"})
 """The verdicts that do not fail a build."""
 _REPETITION = re.compile(r"[-\[]planc_repeat\d+\]?$")
 """The suffix that numbers a repetition in a pytest node id."""
+_CASE = re.compile(r"((?:^|::)\w+)\[.*\]$", re.DOTALL)
+"""A test name with its case, which may itself contain `::`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +83,9 @@ class ScenarioResult:
     """How often the run produced the conditions that some bugs need."""
     added: str = ""
     """The requests that planc added, without the routine probes."""
+    known_bug: str = ""
+    fails_any_run: bool = False
+    """True if no gate may excuse the verdict."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -95,11 +100,13 @@ class ScenarioResult:
             folder=folder,
             replay=summary.replay,
             seed=summary.seed,
-            remarks=tuple(summary.remarks),
+            remarks=(*summary.caveats, *summary.remarks),
             skip=summary.skip,
             duration=summary.duration,
             reach=summary.reach_line,
             added=summary.added_line(routine=False),
+            known_bug=summary.known_bug,
+            fails_any_run=summary.fails_any_run,
         )
 
     @property
@@ -118,12 +125,12 @@ class ScenarioResult:
     @property
     def function(self) -> str:
         """The name of the test function, which all cases of a scenario share."""
-        return self.id.rpartition("::")[2].partition("[")[0]
+        return _CASE.sub(r"\1", self.id).rpartition("::")[2]
 
 
 @dataclass(frozen=True, slots=True)
 class ErrorInTest:
-    """pytest failed a test for a reason that no verdict includes, such as an error in a fixture."""
+    """pytest failed a test that is not a scenario."""
 
     id: str
     phase: str = ""

@@ -49,6 +49,7 @@ class ScenarioEntry(Record):
     verdict: ScenarioVerdict
     because: str
     skip: str | None = None
+    known_bug: str = ""
     duration: float
     wall: float
     replay: str

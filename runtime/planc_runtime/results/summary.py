@@ -3,7 +3,7 @@ reports are built.
 
 The engine writes it twice. Before anything starts, it has the verdict `interrupted`, so that a
 killed run leaves a scenario that is neither missing nor passed. When the verdict is known, the file
-is replaced.
+is replaced. The pytest plug-in then adds what happened around the scenario.
 """
 
 from __future__ import annotations
@@ -35,11 +35,13 @@ class ScenarioVerdict(StrEnum):
     INCONCLUSIVE = "inconclusive"
     """The run neither confirmed nor refuted the plan. This never counts as a pass."""
     SKIPPED = "skipped"
-    """The backend lacks a capability, or the plan declares the skip."""
+    """The backend lacks a capability, or the plan or pytest skips it."""
     ERROR = "error"
     """The scenario could not run, for example because a node crashed at startup."""
     INTERRUPTED = "interrupted"
     """The run ended before the scenario did."""
+    XFAILED = "xfailed"
+    """It failed, and is marked as a known bug. This neither fails a run nor counts as a pass."""
 
 
 class ExpectationSummary(Record):
@@ -215,7 +217,11 @@ class ScenarioSummary(Record):
     added: dict[Added, int] = Field(default_factory=dict)
     """The requests that planc sent besides the loads and steps of the plan."""
     skip: Literal["declared", "unavailable"] | None = None
-    """Why it was skipped: the plan excludes it, or a program or capability is missing."""
+    """Why it was skipped: the project excludes it, or a program or capability is missing."""
+    known_bug: str = ""
+    """The reason why the scenario is expected to fail, whatever its verdict is."""
+    earlier_attempts: list[str] = Field(default_factory=list)
+    """The failures after which a pytest plug-in ran the test again."""
     duration: float = 0.0
     """Seconds on the controller's clock, which is simulated on sim."""
     wall: float = 0.0
@@ -257,6 +263,21 @@ class ScenarioSummary(Record):
             for each in (self, self.other_run)
             if each is not None and each.run is not None
         )
+
+    @property
+    def caveats(self) -> list[str]:
+        """What a reader must know besides the verdict and its reason."""
+        is_unsaid = self.known_bug and self.known_bug not in self.because
+        return [
+            *([f"known bug: {self.known_bug}"] if is_unsaid else []),
+            *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
+        ]
+
+    @property
+    def fails_any_run(self) -> bool:
+        """Whether the suite itself needs a fix, which no tolerated rate of failures excuses."""
+        kinds = (ResultKind.PYTEST_ERROR, ResultKind.UNEXPECTED_PASS)
+        return any(each.kind in kinds for each in self.reasons)
 
     @property
     def logs(self) -> list[NodeSummary]:

@@ -25,6 +25,7 @@ STYLE = {
     "error": "bold magenta",
     "inconclusive": "yellow",
     "interrupted": "bold magenta",
+    "xfailed": "yellow",
     "skipped": "bright_black",
 }
 MAX_RUNNING = 8

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,7 +15,7 @@ from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
-from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, totals
+from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, signal_name, totals
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -39,6 +38,8 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     verdicts.show_failures(console, outcomes, reports)
     console.print()
     (verdicts.show_table if request.repeat == 1 else verdicts.show_flakes)(console, outcomes)
+    if request.repeat > 1:
+        verdicts.show_exemptions(console, outcomes)
     not_run = f", {', '.join(omitted)}," if omitted else ""
     print(f"\n{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
     has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
@@ -72,25 +73,19 @@ def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:
 def status_of(result: RunResult, reports: Path) -> int:
     """Return the exit status of a run without gates. Raises UsageError if it did not complete."""
     if result.completed:
-        if result.status == 0:
-            return CLEAN
         failing_verdicts = {each.verdict for each in result.outcomes if not each.ok}
+        if result.status == 0 and not failing_verdicts:
+            return CLEAN
         return INCONCLUSIVE if failing_verdicts == {"inconclusive"} else FINDINGS
     if result.progress.error:
         raise UsageError(result.progress.error, result.progress.help)
-    if result.interrupted or (result.status == INTERRUPTED and result.progress.running):
+    if result.interrupted or (result.status == INTERRUPTED and result.started):
         raise UsageError("the run was interrupted", "everything it had started was cleaned up")
     if result.status == NO_TESTS:
         raise UsageError("no scenario was selected", "`planc list` shows names, tags and bugs")
     help = f"its output is in {display_path(reports / LOG)}"
     if result.status < 0:
-        raise UsageError(f"the run was killed by {_signal_name(-result.status)}", help)
+        raise UsageError(f"the run was killed by {signal_name(-result.status)}", help)
     print(log_tail(reports / LOG, LOG_TAIL_LINES), file=sys.stderr)
-    raise UsageError(f"pytest could not run (exit status {result.status})", help)
-
-
-def _signal_name(number: int) -> str:
-    try:
-        return signal.Signals(number).name
-    except ValueError:
-        return f"signal {number}"
+    what = "ended abruptly" if result.ended_abruptly else "could not run"
+    raise UsageError(f"pytest {what} (exit status {result.status})", help)

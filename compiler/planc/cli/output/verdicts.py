@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
 from planc.runner.determinism_check import Difference
-from planc.runner.flake_rates import flake_rates
+from planc.runner.flake_rates import by_scenario, flake_rates
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, StatementSummary
 from planc_vocabulary.text_sanitizer import sanitize
@@ -43,6 +43,10 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
         title = Text(outcome.title)
         if outcome.unavailable:
             title.append(f"\nunavailable: {_first_line(outcome.because)}", "yellow")
+        elif outcome.verdict == "xfailed":
+            # The second line is the failure, which may not be the one that the reason describes.
+            for line in sanitize(outcome.because).splitlines()[:2]:
+                title.append(f"\n{line}", "yellow")
         elif outcome.verdict == "skipped":
             title.append(f"\n{_first_line(outcome.because)}", "bright_black")
         elif outcome.verdict == "passed" and outcome.reach:
@@ -58,6 +62,16 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
             title,
         )
     console.print(table)
+
+
+def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
+    """Print the skips and the known bugs, which the table of flake rates does not explain."""
+    for runs in by_scenario(outcomes).values():
+        exempt = [each for each in runs if each.verdict in ("skipped", "xfailed")]
+        for first in exempt[:1]:
+            count = f"{first.verdict} in {len(exempt)} of {len(runs)} runs"
+            text = f"{first.line}  {first.title}: {count}: {_first_line(first.because)}"
+            _print(console, text, 2, STYLE[first.verdict])
 
 
 def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backend: str) -> None:

@@ -217,7 +217,7 @@ class _Run:
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, status)
         if result.progress.test_errors:
-            # No gate excuses an error in a fixture, because no rate counts it.
+            # No gate excuses a test that is not a scenario, because no rate counts it.
             status = FINDINGS
         final = self._status_with_stacks(result, config, status)
         further = ["the Compose scenarios did not run"] if final != status else []

@@ -121,6 +121,7 @@ def initial_summary(
         tags=list(dict.fromkeys([*plan.tags, *declaration.tags])),
         covers=list(declaration.covers),
         catches=list(declaration.catches),
+        known_bug=declaration.xfail,
     )
     code = declaration.body.__code__
     location = SourceLocation(code.co_filename, code.co_firstlineno)

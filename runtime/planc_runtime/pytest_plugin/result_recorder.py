@@ -1,0 +1,210 @@
+"""Recorder that merges pytest's reports about a test into the one summary of its scenario.
+
+The engine knows only what happened inside a scenario. Marks, fixtures, reruns and dead workers are
+visible only in pytest's reports, which all reach the controlling process. A report never turns a
+verdict into a pass.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.pytest_plugin.scenario_items import CollectedTest, ReportNote, note_of
+from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.result_kinds import ResultKind
+
+_PHASES = ("setup", "call", "teardown")
+"""A report of any other phase says that the process of the test has died."""
+_FINAL_OUTCOMES = ("passed", "failed", "skipped")
+"""Plug-ins give any other outcome to an attempt that they will repeat."""
+
+
+@dataclass
+class _Entry:
+    test: CollectedTest
+    folder: Path
+    reports: dict[str, pytest.TestReport] = field(default_factory=dict)
+    """The reports of the current attempt, by phase."""
+    earlier_attempts: list[str] = field(default_factory=list)
+    has_passed: bool = False
+    is_unexpected_pass: bool = False
+    result: ScenarioResult | None = None
+
+
+class ResultRecorder:
+    """Records the tests of one session, which are given by their folders."""
+
+    def __init__(
+        self,
+        tests: Mapping[Path, CollectedTest],
+        backend: str,
+        announce: Callable[[ScenarioResult], None],
+    ) -> None:
+        self._entries = {str(folder): _Entry(test, folder) for folder, test in tests.items()}
+        self._by_id = {each.test.node_id: each for each in self._entries.values()}
+        self._repetitions: dict[object, list[_Entry]] = defaultdict(list)
+        for each in self._entries.values():
+            self._repetitions[each.test.case].append(each)
+        self._backend = backend
+        self._announce = announce
+
+    @property
+    def is_complete(self) -> bool:
+        return all(each.result for each in self._entries.values())
+
+    @property
+    def is_ok(self) -> bool:
+        return all(each.result.ok for each in self._entries.values() if each.result)
+
+    def add(self, report: pytest.TestReport) -> bool:
+        """Take a report before pytest counts it, and return whether it is about a scenario."""
+        note = note_of(report)
+        entry = self._entries.get(note.folder) or self._by_id.get(report.nodeid)
+        if entry is None:
+            return False
+        if report.when == "setup":
+            entry.reports.clear()
+        if report.outcome not in _FINAL_OUTCOMES and not _will_be_repeated(entry):
+            entry.earlier_attempts.append(_text_of(report).partition("\n")[0])
+        if report.when == "call" and report.passed and note.is_strict:
+            self._fail_if_always_passed(entry, report, note)
+        entry.reports[report.when] = report
+        if report.when not in ("setup", "call") and _has_outcome(entry):
+            self._conclude(entry)
+        return True
+
+    def add_uncollected(self) -> None:
+        """Record the scenarios that got no test, because their module was skipped or failed."""
+        for entry in self._entries.values():
+            if entry.test.uncollected is not None:
+                summary, (is_skipped, text) = self._summary(entry), entry.test.uncollected
+                if is_skipped:
+                    _skip(summary, f"pytest skipped its module: {text}")
+                else:
+                    _add_error(summary, f"pytest could not collect its module: {text}")
+                self._store(entry, summary)
+
+    def close(self, cause: str) -> None:
+        """Record the tests that began and did not end. `cause` is why, if the session knows it."""
+        for entry in self._entries.values():
+            if entry.result is not None or not entry.folder.is_dir():
+                continue
+            if _has_outcome(entry):
+                self._conclude(entry)
+                continue
+            summary = self._summary(entry)
+            if summary.verdict in (ScenarioVerdict.PASSED, ScenarioVerdict.INTERRUPTED):
+                # A pass may be that of the first of two runs.
+                summary.verdict = ScenarioVerdict.INTERRUPTED
+                summary.because = cause or summary.because
+                with suppress(OSError):
+                    summary.write(entry.folder)
+
+    def _fail_if_always_passed(
+        self, entry: _Entry, report: pytest.TestReport, note: ReportNote
+    ) -> None:
+        """Fail the last repetition of a known bug if none has shown it. Few seeds may do so."""
+        entry.has_passed = True
+        runs = self._repetitions[entry.test.case]
+        if all(each.has_passed for each in runs):
+            entry.is_unexpected_pass = True
+            seeds = f" with all {len(runs)} seeds" if len(runs) > 1 else ""
+            report.outcome = "failed"
+            report.longrepr = (
+                f"it passed{seeds}, but is marked as a known bug: {note.known_bug}\n"
+                "if the bug is fixed, remove `xfail`"
+            )
+            vars(report).pop("wasxfail", None)
+
+    def _conclude(self, entry: _Entry) -> None:
+        summary = self._summary(entry)
+        summary.earlier_attempts = entry.earlier_attempts
+        for report in entry.reports.values():
+            _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
+        self._store(entry, summary)
+
+    def _summary(self, entry: _Entry) -> ScenarioSummary:
+        test = entry.test
+        return ScenarioSummary.find(entry.folder) or ScenarioSummary.model_validate(
+            {**test.fields, "test": test.name, "repeat": test.repeat, "backend": self._backend}
+        )
+
+    def _store(self, entry: _Entry, summary: ScenarioSummary) -> None:
+        try:
+            summary.write(entry.folder)
+        except OSError as error:
+            _add_error(summary, f"cannot write {entry.folder}: {error.strerror}")
+        name = "/".join((entry.test.plan.key, *entry.folder.parts[-2:]))
+        entry.result = ScenarioResult.of(entry.test.node_id, summary, name)
+        entry.reports.clear()
+        self._announce(entry.result)
+
+
+def _will_be_repeated(entry: _Entry) -> bool:
+    return any(each.outcome not in _FINAL_OUTCOMES for each in entry.reports.values())
+
+
+def _has_outcome(entry: _Entry) -> bool:
+    decided = any(each.when == "call" or not each.passed for each in entry.reports.values())
+    return decided and not _will_be_repeated(entry)
+
+
+def _apply(
+    summary: ScenarioSummary, report: pytest.TestReport, *, is_unexpected_pass: bool
+) -> None:
+    note, is_call = note_of(report), report.when == "call"
+    is_undecided = summary.verdict is ScenarioVerdict.INTERRUPTED
+    summary.known_bug = note.known_bug or summary.known_bug
+    if report.when not in _PHASES:
+        _record_death(summary, report)
+    elif is_call and is_unexpected_pass:
+        summary.verdict, summary.because = ScenarioVerdict.FAILED, report.longreprtext
+        summary.reasons.append(Reason(kind=ResultKind.UNEXPECTED_PASS, text=summary.because))
+    elif report.failed and not note.is_verdict:
+        phase = "" if is_call else f"pytest's {report.when} failed: "
+        _add_error(summary, phase + _text_of(report))
+    elif report.skipped and is_undecided:
+        known = note.known_bug and f"it was not run because of a known bug: {note.known_bug}"
+        tagged = "it has the tag `skip`" if "skip" in summary.tags else ""
+        _skip(summary, tagged or known or f"pytest skipped it: {_text_of(report)}")
+    elif is_call and is_undecided:
+        _add_error(summary, "a pytest plug-in or a conftest.py kept the scenario from running")
+    elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
+        summary.verdict = ScenarioVerdict.XFAILED
+        summary.because = f"known bug: {note.known_bug}\n{summary.because}"
+
+
+def _record_death(summary: ScenarioSummary, report: pytest.TestReport) -> None:
+    output = getattr(getattr(report, "node", None), "workeroutput", {})
+    if output.get("exitstatus") != pytest.ExitCode.INTERRUPTED:
+        _add_error(summary, f"its pytest process died: {_text_of(report)}")
+    elif summary.verdict in (ScenarioVerdict.PASSED, ScenarioVerdict.INTERRUPTED):
+        summary.verdict = ScenarioVerdict.INTERRUPTED
+        summary.because = "an interrupt or `pytest.exit` stopped its pytest process"
+
+
+def _skip(summary: ScenarioSummary, because: str) -> None:
+    summary.verdict, summary.skip, summary.because = ScenarioVerdict.SKIPPED, "declared", because
+
+
+def _add_error(summary: ScenarioSummary, text: str) -> None:
+    """Record an error around the scenario. An earlier failure or error remains the cause."""
+    summary.reasons.append(Reason(kind=ResultKind.PYTEST_ERROR, text=text))
+    if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR):
+        summary.because += f"\n{text}"
+    else:
+        summary.verdict, summary.skip, summary.because = ScenarioVerdict.ERROR, None, text
+
+
+def _text_of(report: pytest.TestReport) -> str:
+    if text := note_of(report).exception:
+        return text
+    crash = getattr(report.longrepr, "reprcrash", None)
+    return str(crash.message if crash else report.longreprtext).strip()

@@ -1,0 +1,119 @@
+"""Every selected scenario has one result in every output, whatever pytest did with it."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from xml.etree import ElementTree
+
+import pytest
+from tests.suites.pytest_events import CONFTEST, JUNIT, VERDICTS
+from tests.suites.repository import Repository, plan_text
+
+pytestmark = pytest.mark.process
+
+RUN, PYTEST = "planc run plans/up.plan", "pytest plans/up.plan"
+
+
+def nightly(*values: object) -> object:
+    return pytest.param(*values, marks=pytest.mark.nightly)
+
+
+def check(
+    repository: Repository, command: str, rows: list[tuple[str, bool, str]], status: int
+) -> str:
+    """Run one scenario for each row of tags, truth of its check and expected verdict."""
+    plan = 'plan "Events"\nlet one = 1\n' + "".join(
+        f'scenario "s{n}" {{\n  tags {tags}\n  expect one == {2 - holds}\n}}\n'
+        for n, (tags, holds, _) in enumerate(rows)
+    )
+    repository.write({"plans/up.plan": plan, "conftest.py": CONFTEST})
+    done = repository.start(*command.split())
+    expected = sorted((f"s{n}", row[2]) for n, row in enumerate(rows))
+    assert done.returncode == status, done.stdout
+    assert stored(repository) == expected, done.stdout
+    cases = ElementTree.parse(repository.root / "reports/up/junit.xml").iter("testcase")
+    assert sorted(
+        (case.get("name"), next((e.tag for e in case if e.tag in JUNIT.values()), "passed"))
+        for case in cases
+    ) == [(title, JUNIT[verdict]) for title, verdict in expected]
+    if command.startswith("planc"):
+        table = re.findall(r"^(\w+) +[\d.]+ s +up +(s\d+)", done.stdout, re.MULTILINE)
+        assert sorted(row[::-1] for row in table) == [e for e in expected if e[1] != "did not run"]
+        for verdict, count in Counter(row[2] for row in rows).items():
+            assert re.search(rf"\b{count} {verdict}.* on sim", done.stdout), done.stdout
+    return done.stdout
+
+
+def stored(repository: Repository) -> list[tuple[str, str]]:
+    run = json.loads((repository.root / "reports/summary.json").read_text())
+    found = [(each["title"], each["verdict"]) for p in run["plans"] for each in p["scenarios"]]
+    return sorted(found + [(each["title"], "did not run") for each in run["did_not_run"]])
+
+
+@pytest.mark.parametrize("command", [RUN, f"{PYTEST} -n1", nightly(PYTEST), nightly(f"{RUN} -n2")])
+def test_events_in_one_test(repository: Repository, command: str) -> None:
+    rows = [("death", True, "error")] * ("-n" in command)
+    rows += [(tags, ok, VERDICTS[tags][not ok]) for tags in VERDICTS for ok in (True, False)]
+
+    check(repository, command, rows, 1)
+
+    cases = ElementTree.parse(repository.root / "reports/up/junit.xml").iter("testcase")
+    for (tags, holds, _), case in zip(rows, cases, strict=True):
+        if holds and tags not in ("death", "nothing", "skip", "xfail", "rerun", "hang"):
+            assert b"the reason" in ElementTree.tostring(case), tags
+
+
+@pytest.mark.parametrize(
+    ("command", "event", "cause"),
+    [
+        (RUN, "sigkill", "pytest was killed by SIGKILL"),
+        (RUN, "death", "pytest ended abruptly (exit status 0)"),
+        (PYTEST, "exit", "before all selected scenarios had run"),
+        (RUN, "sigint", "the run was interrupted"),
+        nightly(RUN, "exit", "`pytest.exit` ended the run: the reason"),
+        nightly(PYTEST, "sigint", "KeyboardInterrupt"),
+        nightly(f"{RUN} -- -n1", "sigint", "the run was interrupted"),
+        nightly(f"{RUN} -- -n1", "exit", "pytest could not run"),
+    ],
+)
+def test_events_that_end_the_run(
+    repository: Repository, command: str, event: str, cause: str
+) -> None:
+    rows = [("a", True, "passed"), (event, True, "interrupted"), ("a", True, "did not run")]
+    assert cause in check(repository, command, rows, 2)
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("command", [f"{RUN} -x", f"{PYTEST} --maxfail=1", f"{RUN} -x -- -n1"])
+def test_stopping_at_the_first_error(repository: Repository, command: str) -> None:
+    rows = [("strict", False, "xfailed"), ("bad_setup", True, "error"), ("a", True, "did not run")]
+    check(repository, command, rows, 1)
+
+
+@pytest.mark.parametrize(
+    ("options", "action", "verdict", "status"),
+    [
+        ("", "skip", "skipped", 0),
+        nightly("plans/up.plan", "skip", "skipped", 4),
+        nightly("-n2", "skip", "skipped", 0),
+        nightly("-n2", "fail", "error", 1),
+        nightly("-- --continue-on-collection-errors", "fail", "error", 1),
+    ],
+)
+def test_a_module_that_is_not_collected(
+    repository: Repository, options: str, action: str, verdict: str, status: int
+) -> None:
+    hook = (
+        "import pytest\ndef pytest_generate_tests(metafunc):\n"
+        f"    if 'test_up' in metafunc.definition.nodeid: pytest.{action}('the reason')\n"
+    )
+    files = {"conftest.py": hook, "plans/down.plan": plan_text(1), "reports/up/junit.xml": "old"}
+    repository.write(files)
+
+    done = repository.start("planc", "run", *options.split())
+
+    assert done.returncode == status, done.stdout
+    assert stored(repository).count(("it is known", verdict)) == 1
+    assert "the reason" in (repository.root / "reports/up/junit.xml").read_text()
