@@ -110,8 +110,8 @@ class DescriptorMixin(_Base):
         accepted.setblocking(False)
         return accepted, address
 
-    async def sock_recv(self, sock: socket.socket, nbytes: int) -> bytes:
-        return await self._when_ready(sock, POLLIN, sock.recv, nbytes)
+    async def sock_recv(self, sock: socket.socket, n: int) -> bytes:
+        return await self._when_ready(sock, POLLIN, sock.recv, n)
 
     async def sock_recv_into(self, sock: socket.socket, buf: Any) -> int:
         return await self._when_ready(sock, POLLIN, sock.recv_into, buf)

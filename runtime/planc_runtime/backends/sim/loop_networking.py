@@ -248,18 +248,19 @@ class NetworkingMixin(_Base):
 
     def _start_serving(
         self,
-        factory: Any,
+        protocol_factory: Any,
         sock: Any,
-        tls: Any,
-        server: Any,
-        backlog: int,
-        *timeouts: float | None,
+        sslcontext: Any = None,
+        server: Any = None,
+        backlog: int = 100,
+        ssl_handshake_timeout: float | None = None,
+        ssl_shutdown_timeout: float | None = None,
         context: Context | None = None,
     ) -> None:
         """Start accepting on a socket. asyncio's Server calls this for each of its sockets."""
         listener = sock.owner
-        listener.factory, listener.server, listener.tls = factory, server, tls
-        listener.tls_timeouts = (timeouts[0], timeouts[1])
+        listener.factory, listener.server, listener.tls = protocol_factory, server, sslcontext
+        listener.tls_timeouts = (ssl_handshake_timeout, ssl_shutdown_timeout)
         listener.context = copy_context() if context is None else context
         for transport in listener.queue:
             self.call_soon(accept, listener, transport, context=listener.context.copy())

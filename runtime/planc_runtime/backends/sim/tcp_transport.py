@@ -335,13 +335,13 @@ class StreamTransport(_FlowControlMixin):
         """Close immediately, discarding data that is not yet in the kernel."""
         self._force_close(None)
 
-    def _force_close(self, error: Exception | None) -> None:
+    def _force_close(self, exc: Exception | None) -> None:
         """Abort with a reason; asyncio's TLS calls this by name."""
         self._closing = True
         self._outbox.clear()
         self._waiting = 0
         self._close_kernel()
-        self._lose(error)
+        self._lose(exc)
 
     def _fail(self, error: Exception) -> None:
         """Report an exception of the protocol to the loop, and abort the connection."""

@@ -42,9 +42,9 @@ def _wrap_path_stat(name: str) -> Any:
     return stat
 
 
-def _fstat(process: Process, number: int) -> os.stat_result:
-    found = _real["fstat"](number)
-    known = descriptors.get(number)
+def _fstat(process: Process, fd: int) -> os.stat_result:
+    found = _real["fstat"](fd)
+    known = descriptors.get(fd)
     return found if known is None else _timed(found, known.file)
 
 

@@ -58,12 +58,16 @@ def apply(patches: Patches) -> None:
         "rmdir": _removing(real.rmdir),
         "mkdir": _mkdir,
         "chdir": _chdir,
-        "fchdir": _chdir,
+        "fchdir": lambda process, fd: _chdir(process, fd),
         "getcwd": _getcwd,
     }
     for name in (*_BY_PATH, *_ATTRIBUTES):
         if hasattr(real, name):
             replaced[name] = _in_folder(getattr(real, name))
+    if listxattr := replaced.get("listxattr"):
+        replaced["listxattr"] = lambda process, path=None, **keywords: listxattr(
+            process, "." if path is None else path, **keywords
+        )
     for name, simulated in replaced.items():
         patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
     patches.undo(descriptors.clear)

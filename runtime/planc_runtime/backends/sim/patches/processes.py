@@ -39,12 +39,13 @@ def apply(patches: Patches) -> None:
         (os, "fork", unsupported_function("fork", _CHILDREN)),
         (os, "getloadavg", lambda process: (0.0, 0.0, 0.0)),
         (os, "times", _times),
+        (os, "_clearenv", lambda process: None),  # `os.environ.clear()`, since Python 3.15
         (os, "putenv", _ignore_putenv),
         (os, "unsetenv", _ignore_putenv),
         (os, "posix_spawn", unsupported_function("start a subprocess", _CHILDREN)),
     ):
-        real = getattr(module, name)
-        patches.function(module, name, per_process(real, simulated, nodes_only=True))
+        if real := getattr(module, name, None):
+            patches.function(module, name, per_process(real, simulated, nodes_only=True))
     _guard_method(patches, subprocess.Popen, "__init__", "start a subprocess", _CHILDREN)
     patches.function(asyncio, "as_completed", _as_completed(asyncio.as_completed))
     _run_workers_by_the_loop(patches)
@@ -90,21 +91,21 @@ def _raise_signal(process: Process, number: int) -> None:
         raise ProcessGone
 
 
-def _signal(process: Process, number: int, handler: Any) -> Any:
-    before = _getsignal(process, number)
-    process.handlers[int(number)] = handler
+def _signal(process: Process, signalnum: int, handler: Any) -> Any:
+    before = _getsignal(process, signalnum)
+    process.handlers[int(signalnum)] = handler
     if callable(handler):
         context = process.context
-        process.signals[int(number)] = lambda: context.copy().run(handler, int(number), None)
+        process.signals[int(signalnum)] = lambda: context.copy().run(handler, int(signalnum), None)
     elif handler == signal.SIG_IGN:
-        process.signals[int(number)] = lambda: None
+        process.signals[int(signalnum)] = lambda: None
     else:
-        process.signals.pop(int(number), None)
+        process.signals.pop(int(signalnum), None)
     return before
 
 
-def _getsignal(process: Process, number: int) -> Any:
-    return process.handlers.get(int(number), signal.SIG_DFL)
+def _getsignal(process: Process, signalnum: int) -> Any:
+    return process.handlers.get(int(signalnum), signal.SIG_DFL)
 
 
 def _guard_method(patches: Patches, type_: Any, name: str, action: str, help: str) -> None:
