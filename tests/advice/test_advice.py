@@ -66,6 +66,9 @@ def test_a_guess_gets_the_right_form(guess: str, right: str, tmp_path: Path) -> 
         "expect writes are not durable",
         "expect not linearizable",
         "expect errors < 5",
+        "expect no 5xx errors",
+        "expect no server errors",
+        "expect no timeouts",
         "expect latency of n1 < 5ms",
         "expect p99 latency of wirte is below 5ms",
         "expect history on orders1 is linearizable",
@@ -114,6 +117,44 @@ def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.Monk
 
     plan.write_text(scenario(*certain))
     assert main(["check", "--fix", "x.plan"]) == 0
+
+
+@pytest.mark.parametrize(
+    "guess",
+    [
+        'expect no log line contains "[ERROR] disk"',
+        "expect no errors in logs",
+        "expect no stale reads",
+        "expect all requests succeed",
+        "expect uptime > 99%",
+        "expect history is eventually consistent",
+        "crash most of registers",
+        "slow n1 5s",
+        "run trafic for 1s",
+        "mark '{{a}}'",
+        "let x = 7 // 2",
+    ],
+)
+def test_a_fix_that_interprets_a_word_is_only_suggested(guess: str, tmp_path: Path) -> None:
+    assert [each.is_certain for each in diagnose(scenario(guess), tmp_path)] == [False]
+
+
+@pytest.mark.parametrize(
+    "guess",
+    [
+        "retry 3 times",
+        "change the password",
+        "move the leader to n3",
+        "increase replicas to 5",
+        "expect at most 3 retries",
+        "expect disk usage of n1 < 80%",
+    ],
+)
+def test_an_unknown_idea_gets_no_unrelated_form(guess: str, tmp_path: Path) -> None:
+    [found] = diagnose(scenario(guess), tmp_path)
+
+    assert not found.fix
+    assert not [each for each in ("closest form", "for example", "ramp") if each in found.help]
 
 
 def test_the_formatter_prints_no_untried_suggestion(

@@ -152,6 +152,26 @@ def test_a_suppressed_finding_is_not_fixed(project: Path, call: Call) -> None:
     assert path.read_text() == text
 
 
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("c.plan", 'plan "x"\nallow weakr "a guess would accept weaker plans"\n'),
+        ("a.plan", 'plan "x"\nlet patience = 5s\n'),
+        ("c.plan", 'library "x"\nallow blind-wait "a plan needs it"\nfault f { wait 9s }\n'),
+    ],
+)
+def test_a_fix_that_may_change_a_plan_is_not_applied(
+    name: str, text: str, project: Path, call: Call
+) -> None:
+    importer = 'plan "b"\nuse "a.plan"\nscenario "s" { wait patience }\n'
+    (project / "plans/b.plan").write_text(importer)
+    path = project / "plans" / name
+    path.write_text(text)
+
+    assert call("--fix", str(path))[0] == 1
+    assert path.read_text() == text
+
+
 def test_a_file_without_a_fix_is_not_touched(project: Path, call: Call) -> None:
     path = project / "plans/kv.plan"
     before = path.stat().st_mtime_ns

@@ -119,7 +119,9 @@ async def test_formatting_and_fixes(editor: Editor) -> None:
     actions = await file.client.text_document_code_action_async(
         lsp.CodeActionParams(file.id, whole, context)
     )
-    assert any("crash" in each.title for each in actions or ())
+    [guess] = actions or ()
+    assert isinstance(guess, lsp.CodeAction)
+    assert ("crash" in guess.title, guess.is_preferred) == (True, False)
     file.change(PLAN.replace("wait 3s", "wait    3s"))
     options = lsp.FormattingOptions(2, True)
     edits = await file.client.text_document_formatting_async(

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import groupby, islice
 
-from planc.advice.fidelity import is_respelling, keeps_values
+from planc.advice.fidelity import is_respelling, keeps_meaning, keeps_values
 from planc.advice.forms import SLOT, Form
 from planc.advice.plan_names import names_at
 from planc.advice.ranking import Candidate, rank
@@ -128,23 +128,22 @@ class _FileAdviser:
         if own[0].code == _UNEXPECTED:
             self.obstacles.clear()  # Inserting any expected keyword does not find a form.
         if given and is_respelling(line.text, given.text):
-            return self._keep(line, own, given, certain=True), given
+            return self._keep(line, own, given), given
         compiled = list(self._compiled(line, ranked))
         is_trusted = given is not None and own[0].code not in _SPELLING
         if compiled and (not is_trusted or compiled[0][0].is_exact):
             best, repair = compiled[0]
             rivals = compiled[1:]
-            certain = best.is_exact and not repair.is_amended and not rivals
             if given and given.text == repair.text:
-                return self._keep(line, own, given, certain=certain), given
+                return self._keep(line, own, given, has_rival=bool(rivals)), given
             alternative = rivals[0][1].text if rivals else ""
-            return [self._suggest(line, own[0], best, repair, alternative, certain)], repair
+            return [self._suggest(line, own[0], best, repair, alternative)], repair
         if given:
-            return self._keep(line, own, given, certain=False), given
+            return self._keep(line, own, given, has_rival=bool(compiled)), given
         bare = [each if self._works_elsewhere(each, line) else _without_fix(each) for each in own]
         if (own[0].code in _UNEXPLAINED or bare[0] != own[0]) and (help := self._obstacle(ranked)):
             return [replace(bare[0], help=help)], None
-        clear = (e for e in ranked if not e.is_partial and not (e.ignored and e.form.is_vague))
+        clear = (e for e in ranked if not e.is_partial and (e.form.help or not e.ignored))
         closest = next((each.form for each in clear), None)
         if closest and (closest.help or own[0].code in _UNEXPLAINED):
             return [replace(bare[0], help=closest.help or _outline(closest))], None
@@ -225,14 +224,13 @@ class _FileAdviser:
     # --- diagnostics ----------------------------------------------------------------------------
 
     def _keep(
-        self, line: Line, own: list[Diagnostic], repair: _Repair, *, certain: bool
+        self, line: Line, own: list[Diagnostic], repair: _Repair, *, has_rival: bool = False
     ) -> list[Diagnostic]:
         if repair.is_amended:
             fix = self._edits(line, repair.text)
             return [replace(own[0], help=f"write {_shown(repair.text)}", fix=fix)]
         closing = closing_brace(line, repair.text)
-        # Only indentation says where such a block ends.
-        certain = certain and (not closing or bool(indented_below(line)))
+        certain = not has_rival and _is_certain(line, repair)
         remaining = {each.code for each in self._errors_at(line, repair.text, repair.outcome)}
         return [
             replace(each, fix=each.fix + closing, is_certain=certain) if each.fix else each
@@ -241,16 +239,22 @@ class _FileAdviser:
         ]
 
     def _suggest(
-        self, line: Line, error: Diagnostic, best: Candidate, repair: _Repair, alternative: str,
-        certain: bool,
-    ) -> Diagnostic:  # fmt: skip
+        self, line: Line, error: Diagnostic, best: Candidate, repair: _Repair, alternative: str
+    ) -> Diagnostic:
         help = f"write {_shown(repair.text)}"
         help += f", or {_shown(alternative)}" if alternative else ""
         notes = [f"the line does not give {_listed(best.invented)}"] if best.invented else []
         notes += [f"this leaves out {_listed(best.ignored)}"] if best.ignored else []
         fix = self._edits(line, repair.text)
         bare = _without_fix(error)
+        certain = best.is_exact and not alternative and _is_certain(line, repair)
         return replace(bare, help=help, notes=tuple(notes), fix=fix, is_certain=certain)
+
+
+def _is_certain(line: Line, repair: _Repair) -> bool:
+    # Only indentation says where a block without braces ends.
+    guesses_end = closing_brace(line, repair.text) and not indented_below(line)
+    return not guesses_end and keeps_meaning(line.text, repair.text)
 
 
 def _shows_a_guess(error: Diagnostic) -> bool:
@@ -283,7 +287,12 @@ def _outline(form: Form) -> str:
     required = form.template
     while "[" in required:
         required = required[: required.index("[")] + required[required.index("]") + 1 :]
-    placeholders = {"links": "links of NODES", "sides": "NODES | NODES", "for": "DURATION"}
+    placeholders = {
+        "links": "links of NODES",
+        "sides": "NODES | NODES",
+        "for": "DURATION",
+        "escaped": "PATTERN",
+    }
     text = SLOT.sub(lambda slot: slot[2] or placeholders.get(slot[1], slot[1].upper()), required)
     return f"the closest form is `{text}`"
 

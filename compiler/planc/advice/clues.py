@@ -71,6 +71,7 @@ def _pattern(names: PlanNames, checks: bool) -> re.Pattern[str]:
         "zero": r"(?:(?<![<>!])(?:==|<=|=) ?|(?<=[a-z] ))0(?:%|m?s)?$" if checks else "(?!)",
         "statistic": r"p\(?\d+(?:\.\d+)?\)?(?![\w.])|\d+(?:\.\d+)?(?:th|%?[ -]?(?=percentile))"
                      rf"|(?:{'|'.join(_STATISTICS)})\b" if checks else "(?!)",
+        "status": r"(?<=no )[45]\d\ds?\b" if checks else "(?!)",
         "port": r"on port \w+",
         "good": r"for good|forever|permanently",
         "signal": r"(?:SIG)?(?:HUP|USR1|USR2|WINCH)\b",
@@ -109,6 +110,8 @@ def _clues_of(found: re.Match[str], names: PlanNames, before: str) -> Iterator[C
             yield Clue(kind, _window(text))
         case "zero":
             yield Clue("word", "no")
+        case "status":
+            yield Clue("word", f"{text[0]}xx")
         case "flag":
             yield Clue("word", f"sig{text[1:]}")
         case "statistic":

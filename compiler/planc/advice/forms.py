@@ -35,11 +35,6 @@ class Form:
     is_check: bool = False
 
     @property
-    def is_vague(self) -> bool:
-        """Whether its words are too common to identify it in a line with unknown words."""
-        return not (self.is_fault or self.help)
-
-    @property
     def slots(self) -> list[str]:
         return [slot[1] for slot in SLOT.finditer(self.template)]
 

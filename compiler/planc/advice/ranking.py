@@ -160,6 +160,12 @@ def _fit(
     if ignored and (slots.invents_target or is_open):
         # The unknown word is probably the target, a part of the cluster, or what the number counts.
         text = ""
+    # A synonym has other senses, as `times` has in `retry 3 times`. Without one of the form's own
+    # words, the rest of the line must bear the form out.
+    if not literal and ignored and (not text or slots.invented or phrases[0].text in ignored):
+        return None
+    if not literal and not text and form.is_fault:
+        return None
     score = 0.3 * literal + 0.1 * len(form.words) - len(missing) - 0.4 * len(slots.invented)
     score -= 0.2 * len(ignored)
     found = Candidate(form, text, score, tuple(slots.invented), tuple(ignored), bool(missing))
@@ -173,8 +179,10 @@ def _as_value(phrase: Phrase, form: Form, values: list[Clue], names: PlanNames) 
     operation = next((e for e in sorted(names.operations) if stem(e) == stem(phrase.text)), None)
     if "operation" in free and operation:
         return Clue("operation", operation)
-    is_pattern = "pattern" in free and all(each.kind != "text" for each in values)
-    if is_pattern and not phrase.meanings & (form.words | form.also | {"no", "qualifier"}):
+    is_pattern = free & {"pattern", "escaped"} and all(each.kind != "text" for each in values)
+    if is_pattern and not phrase.meanings & (
+        form.words | form.also | {"no", "qualifier", "matches"}
+    ):
         return Clue("text", f'"{phrase.text.removesuffix("s")}"', is_guess=True)
     return None
 

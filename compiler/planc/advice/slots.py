@@ -88,6 +88,9 @@ class Slots:
                 return self._take("nodes", lambda clue: several and clue.before == "from")
             case "pattern":
                 return self._take("text")
+            case "escaped":
+                text = self._take("text")
+                return text and _as_pattern(text)
             case "statistic":
                 return self._take(kind) or self._percentile()
             case "for" | "every":
@@ -179,3 +182,9 @@ def _with_roles(values: Sequence[Clue]) -> list[Clue]:
         else each
         for each in values
     ]
+
+
+def _as_pattern(literal: str) -> str:
+    """Return the string literal of the regular expression that matches just the given literal."""
+    special, kept = r"\\\\|\{\{|\}\}|[][().*+?^$|]", r"\\.|\{[^{}]*\}"
+    return re.sub(f"({special})|{kept}", lambda e: rf"\\{e[1]}" if e[1] else e[0], literal)

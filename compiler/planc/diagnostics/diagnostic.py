@@ -54,7 +54,7 @@ class Diagnostic:
     fix: tuple[Edit, ...] = ()
     severity: Severity = Severity.ERROR
     is_certain: bool = False
-    """Whether the fix of an error compiles, invents nothing and has no rival."""
+    """Whether the fix is known to keep the plan's meaning. No other fix is applied unasked."""
 
     @property
     def sort_key(self) -> tuple[str, int, int, int, str, str]:

@@ -12,10 +12,10 @@ from planc.diagnostics import Diagnostic, Edit
 
 
 def select_edits(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
-    """Return one round's edits by file. The edits of a diagnostic are accepted all or none."""
+    """Return one round's certain edits by file. Those of a diagnostic are accepted all or none."""
     accepted: dict[str, list[Edit]] = {}
     for each in diagnostics:
-        if each.fix and not any(
+        if each.is_certain and not any(
             _overlaps(edit, accepted.get(edit.span.path, ())) for edit in each.fix
         ):
             for edit in each.fix:

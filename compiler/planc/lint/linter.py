@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, did_you_mean
 from planc.lint.name_usage import deletion_span
@@ -44,7 +45,13 @@ def lint(
         for each in Diagnostics(_findings(rules, plans, files))
         if each.span.path in own and not allows.accept(each)
     ]
-    found += _check_suppressions(rules, chosen, allows, {each.path: each for each in files})
+    found += _check_suppressions(
+        rules,
+        chosen,
+        allows,
+        {each.path: each for each in files},
+        {each.file.path for each in plans},
+    )
     return Diagnostics(found)
 
 
@@ -71,7 +78,11 @@ def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
 
 
 def _check_suppressions(
-    rules: list[Rule], selection: Selection, allows: Suppressions, files: dict[str, File]
+    rules: list[Rule],
+    selection: Selection,
+    allows: Suppressions,
+    files: dict[str, File],
+    plans: set[str],
 ) -> Iterator[Diagnostic]:
     """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
     known = selection.known()
@@ -83,7 +94,11 @@ def _check_suppressions(
         elif not suppression.reason and EMPTY in ran:
             yield ran[EMPTY].diagnostic(_missing_reason(suppression))
         if suppression in unused_allows and UNUSED in ran:
-            yield ran[UNUSED].diagnostic(_unused(suppression, files[suppression.span.path]))
+            path = suppression.span.path
+            found = ran[UNUSED].diagnostic(_unused(suppression, files[path]))
+            # A library's line may be needed by a plan that was not linted.
+            is_known = path in plans or ran[suppression.rule].scope != "plan"
+            yield replace(found, is_certain=is_known)
 
 
 def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:

@@ -53,6 +53,9 @@ def check(plan):
         yield Finding(plan.file.tree.header.span, "this plan has no owner", help="add `owner`")
 ```
 
+A finding can carry a `fix`. `--fix` applies it only if the rule declares with `fixable=True`
+that its fixes keep a plan's meaning.
+
 """
 
 

@@ -36,7 +36,7 @@ class Finding:
     notes: tuple[str, ...] = ()
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
-    """Edits that remove the finding without changing the plan's meaning."""
+    """Edits that remove the finding. `--fix` applies them only if the rule is `fixable`."""
 
 
 Check = Callable[[Any], Iterable[Finding]]
@@ -54,7 +54,7 @@ class Rule:
     good: str
     severity: Severity
     fixable: bool
-    """Whether some findings have an automatic fix. Fixes are always safe."""
+    """Whether its fixes keep a plan's meaning. Otherwise they are only suggested."""
     scope: Scope
     check: Check
     origin: str = "planc"
@@ -83,6 +83,7 @@ class Rule:
             related=finding.related,
             fix=finding.fix,
             severity=self.severity,
+            is_certain=self.fixable and bool(finding.fix),
         )
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 
 from lsprotocol import types as lsp
 
-from planc.diagnostics import Diagnostic, Edit, Severity
+from planc.diagnostics import Diagnostic, Edit
 from planc.lint.fixes import select_edits
 from planc.lsp.diagnostic_conversion import PositionsOf, UriOf, diagnostic, range_of
 
@@ -28,9 +28,8 @@ class Actions:
             overlapping = (x for x in self.found if x.span.start <= end and start <= x.span.end)
             result = [self._fix(each) for each in overlapping]
         # Editors run this action on saving, where a guess would go unnoticed.
-        safe = [x for x in self.found if x.is_certain or x.severity is not Severity.ERROR]
-        if wanted(FIX_ALL) and safe:
-            edits = [edit for each in select_edits(safe).values() for edit in each]
+        edits = [edit for each in select_edits(self.found).values() for edit in each]
+        if wanted(FIX_ALL) and edits:
             title = "Fix all auto-fixable problems"
             result.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
         return result
@@ -41,7 +40,7 @@ class Actions:
             kind=lsp.CodeActionKind.QuickFix,
             diagnostics=[diagnostic(found, self.positions, self.uri_of)],
             edit=self._edit(found.fix),
-            is_preferred=True,
+            is_preferred=found.is_certain,
         )
 
     def _edit(self, edits: Iterable[Edit]) -> lsp.WorkspaceEdit:

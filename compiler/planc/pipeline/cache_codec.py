@@ -22,11 +22,12 @@ def row_of(diagnostic: Diagnostic) -> Row:
         [[list(each.span), each.message] for each in diagnostic.related],
         [[list(each.span), each.replacement] for each in diagnostic.fix],
         int(diagnostic.severity),
+        diagnostic.is_certain,
     ]
 
 
 def diagnostic_from(row: Row) -> Diagnostic:
-    code, message, span, label, help, notes, related, fix, severity = row
+    code, message, span, label, help, notes, related, fix, severity, is_certain = row
     return Diagnostic(
         code,
         message,
@@ -37,4 +38,5 @@ def diagnostic_from(row: Row) -> Diagnostic:
         tuple(Related(Span(*span_row), text) for span_row, text in related),
         tuple(Edit(Span(*span_row), text) for span_row, text in fix),
         Severity(severity),
+        is_certain,
     )

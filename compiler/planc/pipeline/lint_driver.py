@@ -87,14 +87,20 @@ def apply_fixes(
     selection: Selection | None = None,
     *,
     catalogue: Iterable[str] | None = None,
+    others: Iterable[str] = (),
 ) -> LintResult:
-    """Apply fixes in memory until none remain."""
+    """Apply fixes in memory until none remain.
+
+    A plan that another plan imports is left alone, because a rule sees only the file's own uses
+    of a declaration. `others` are further plans that may import one.
+    """
     paths = list(paths)
+    imported = _imported_plans(root, {*paths, *others})
     rows = None if catalogue is None else frozenset(catalogue)
     current = lint_files(root, paths, selection, catalogue=rows)
     fixed = 0
     for _ in range(MAX_FIX_ROUNDS):
-        texts, count = _apply_fix_round(current)
+        texts, count = _apply_fix_round(current, imported)
         if not count:
             break
         after = lint_files(root, paths, selection, catalogue=rows, texts=texts)
@@ -104,13 +110,19 @@ def apply_fixes(
     return LintResult(current.found, current.errors, current.sources, current.texts, fixed)
 
 
+def _imported_plans(root: str, paths: set[str]) -> set[str]:
+    build = Build(EditedInputs(root, {}), None)
+    used = {e.path for path in paths for e in build.project.load(path).reach() if e.path != path}
+    return {path for path in used & paths if build.model(path) is not None}
+
+
 def _error_keys(linted: LintResult) -> set[tuple[str, str]]:
     return {(each.span.path, each.message) for each in linted.errors}
 
 
-def _apply_fix_round(linted: LintResult) -> tuple[dict[str, str], int]:
+def _apply_fix_round(linted: LintResult, kept: set[str]) -> tuple[dict[str, str], int]:
     """Apply one round of fixes. Return the new texts and the number of fixed findings."""
-    edits = select_edits(linted.found)
+    edits = select_edits(each for each in linted.found if each.span.path not in kept)
     texts = dict(linted.texts)
     for path, each in edits.items():
         texts[path] = apply(linted.sources[path].text, each)

@@ -138,6 +138,7 @@ def unexpected(context: ErrorContext) -> Diagnostic:
     help_text = f"for example, {similar_examples}" if similar_examples else ""
     if before and expected_text and not similar_examples and " or " not in expected_text:
         help_text = f"write {expected_text} after `{before}`"
+    help_text = help_text or "`planc explain language` shows the forms"
     known = keywords(context.expected)
     suggestion = nearest(context.lexer.value, known) if context.kind == "NAME" else None
     if suggestion is None and (repaired_line := repair_line(context)):

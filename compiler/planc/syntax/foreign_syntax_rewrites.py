@@ -209,7 +209,9 @@ def _lowercase_keyword(line: str, inside: str) -> tuple[str, _Reason | None]:
     word = found[0].lower() if found else ""
     if found is None or word == found[0] or word not in line_keywords(inside):
         return line, None
-    if is_valid_in(line.lower(), inside):
+    # The other words may be fields or IDs, whose case matters.
+    is_enough = not line.isupper() and is_valid_in(word + line[len(word) :], inside)
+    if not is_enough and is_valid_in(line.lower(), inside):
         return line.lower(), (
             "keywords are lowercase",
             "PLC0146",

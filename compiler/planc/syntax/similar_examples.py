@@ -11,12 +11,16 @@ from planc_grammar.reference import read_pages
 _WORD = re.compile(r"\w+|[^\w\s]")
 _TIMELINE_PREFIX = re.compile(r"(?:at (?!least|most)\S+|weight \d+) +(?=[a-z])")
 _MAX_EXAMPLES = 2
+_SUBJECT = re.compile(r"\b(?!(?:expect|most|least|than|with|within|every|each|during)\b)[a-z]{4,}")
 
 
 def examples(line: str) -> list[str]:
     """Return examples that start with the same keyword as `line`, most similar first."""
     words = _WORD.findall(_TIMELINE_PREFIX.sub("", line))
     candidates = _by_first_word().get(words[0], ()) if words else ()
+    if words[:1] == ["expect"] and (subjects := set(_SUBJECT.findall(line))):
+        # Expectations have nothing in common but this keyword.
+        candidates = [each for each in candidates if subjects.intersection(_WORD.findall(each))]
 
     def similarity(example: str) -> tuple[int, int, int]:
         others = _WORD.findall(example)

@@ -47,7 +47,7 @@ def _with_options(arguments: Sequence[str]) -> int:
     )
     parser.paths()
     parser.backend("also report what this backend cannot do on this host")
-    parser.option("--fix", action="store_true", help="first apply the fixes that are certain")
+    parser.option("--fix", action="store_true", help="first apply the fixes that keep the meaning")
     parser.output_format()
     options = parser.read(arguments)
     on = [options.on] if options.on else []

@@ -67,8 +67,13 @@ def _lint(
     root = str(project.root.absolute())
     files = project.files(paths)
     relative = [_relative_path(root, path) for path in files]
-    run_linter = apply_fixes if fix else lint_files
-    linted = run_linter(root, relative, selection, catalogue=_catalogue_rows(project))
+    rows = _catalogue_rows(project)
+    if fix:
+        plans = (project.root / project.config.plans).rglob("*.plan")
+        others = [Path(os.path.relpath(path, root)).as_posix() for path in plans]
+        linted = apply_fixes(root, relative, selection, catalogue=rows, others=others)
+    else:
+        linted = lint_files(root, relative, selection, catalogue=rows)
     for path, text in linted.texts.items():
         rewrite(Path(root, path), text)
     register_codes(each.code() for each in selection.rules())

@@ -15,7 +15,6 @@ from planc.lint.rule import Finding, rule
     "unknown-rule",
     "An `allow` of a rule that does not exist",
     scope="allow",
-    fixable=True,
     bad="""
     scenario "chaos" {
       allow fixd-seed "regression test for a known bug"
