@@ -181,6 +181,26 @@ def test_the_suite_on_sim(project: Path, plant: str | None, verdicts: list[str])
     assert [each.verdict for each in results] == verdicts
 
 
+def test_the_names_of_fields_and_metadata_are_interpolated(project: Path) -> None:
+    (project / "plans/x.plan").unlink()
+    shutil.copytree(SUITE / "systems", project / "plans/systems")
+    plan = """plan "x"
+use "systems/store.plan"
+cluster one { nodes 1 of grpc_store }
+client named over grpc "systems/store.proto" on port rpc {
+  patch(k, f) grpc Store.Put { key: k, "{f}": "b" } header "X-{k}" "1" header x-b "2"
+}
+scenario "sent" {
+  let r = call named.patch("a", "value") on one
+  expect r.code == "OK"
+  expect call kv.read("a") on one has value == "b"
+}
+scenario "collision" { expect call named.patch("B", "value") on one }
+"""
+
+    assert [each.verdict for each in ran(project, plan)] == ["passed", "error"]
+
+
 ON_GO = """plan "x"
 service server {
   command "SERVER {node.ip}:{port.rpc} DESCRIPTORS {tls.cert} {tls.key} {tls.ca}"
