@@ -6,18 +6,17 @@ Clients see only errors such as "connection lost". The line of code that caused 
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.checkers.log_patterns import Log, lines_of
 from planc_runtime.checkers.log_traceback_parser import Raised, parse_tracebacks
-from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.plan.excerpts import shape_of
 
 MAX_LINES = 200_000
 """The number of lines read from each log. A recurring exception will have appeared by then."""
-MAX_REPORTED = 3
-"""The number of distinct exceptions that are reported, most frequent first."""
 _MAX_WIDTH = 160
 _CONNECTION_ERRORS = re.compile(r"Connection\w*Error|BrokenPipeError|TimeoutError|\w*CancelledError"
                         r"|IncompleteReadError|KeyboardInterrupt|SystemExit")  # fmt: skip
@@ -29,7 +28,6 @@ _PACKAGES = re.compile(r".*[\\/](site|dist)-packages[\\/]")
 _ENTRY_POINT = re.compile(r" (<module>|_run_module_as_main)$|planc_runtime/.* (_guard|_load)$")
 """The outermost frame of an exception that nothing caught, in a real or a simulated process."""
 _SHUTDOWN = ("CancelledError", "SystemExit")
-_NUMBER = re.compile(r"\d+")
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,17 +44,16 @@ class LoggedException:
         return f"{short} ({self.place})" if self.place else short
 
 
-def summarize_exceptions(logs: Sequence[Log], root: Path) -> list[str]:
-    """Return one line for each of the most frequent exceptions, with its nodes and its count."""
-    kinds: dict[tuple[str, str], tuple[LoggedException, dict[str, int]]] = {}
+def count_exceptions(
+    logs: Sequence[Log], root: Path, most: int
+) -> list[tuple[LoggedException, Counter[str]]]:
+    """Return the most frequent exceptions, each with its count on every node."""
+    kinds: dict[tuple[str, str], tuple[LoggedException, Counter[str]]] = {}
     for log in logs:
         for each in _exceptions_of(log, root):
-            kind = (_NUMBER.sub("0", each.message), each.place)
-            _, nodes = kinds.setdefault(kind, (each, {}))
-            nodes[log.node] = nodes.get(log.node, 0) + 1
-    first = sorted(kinds.values(), key=lambda each: -sum(each[1].values()))[:MAX_REPORTED]
-    return [f"{', '.join(nodes)} logged {plural(sum(nodes.values()), 'time')}: {raised}"
-            for raised, nodes in first]  # fmt: skip
+            _, nodes = kinds.setdefault((shape_of(each.message), each.place), (each, Counter()))
+            nodes[log.node] += 1
+    return sorted(kinds.values(), key=lambda each: -each[1].total())[:most]
 
 
 def _exceptions_of(log: Log, root: Path) -> Iterator[LoggedException]:

@@ -18,6 +18,7 @@ from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
+from planc_runtime.interfaces.exchange import EXAMPLES
 
 WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""
@@ -124,7 +125,15 @@ def _verdict(
     text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
     data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
     symptom = exception_name([found[0].text])
-    return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data, symptom=symptom)
+    return Verdict(
+        Result.FAILED,
+        text,
+        wanted,
+        [*evidence, *unread],
+        data,
+        symptom=symptom,
+        further=frozenset(evidence[EXAMPLES:]),
+    )
 
 
 def lines_of(log: Log) -> Iterator[Line]:

@@ -298,6 +298,13 @@ def _describe_losses(losses: Sequence[_Loss]) -> list[str]:
     return lines
 
 
+def _first_loss(losses: Sequence[_Loss]) -> tuple[str, str]:
+    """Return the two lines of `_describe_losses` with a write and the first read that lacks it."""
+    lost = sorted({write.index for loss in losses for write in loss.lost})
+    lines = _describe_losses(losses)
+    return lines[lost.index(min(write.index for write in losses[0].lost))], lines[len(lost)]
+
+
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
     losses = [loss for key_losses in by_key for loss in key_losses]
     lost = {write.index: write for loss in losses for write in loss.lost}
@@ -316,4 +323,4 @@ def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
                 [*lost.values(), *(loss.read for loss in losses)], set(lost), mark="lost"
             ),
         },
-    )
+    ).leading_with(map(_first_loss, by_key))

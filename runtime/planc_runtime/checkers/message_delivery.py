@@ -74,12 +74,10 @@ def _check(
     data: dict[str, Any] = _anomaly_counts(found) | {"acknowledged": acknowledged}
     if anomalies:
         # A single read of the whole collection can contain a message twice.
-        described = (
-            f"{description}: {describe(o)}"
-            for description, operations in anomalies
-            for o in operations
-        )
-        lines = list(dict.fromkeys(described))
+        described = [
+            [f"{text}: {describe(o)}" for o in operations] for text, operations in anomalies
+        ]
+        lines = list(dict.fromkeys(line for each in described for line in each))
         proof = [operation for _, operations in anomalies for operation in operations]
         measured = f"{_format_counts(data)} of {plural(acknowledged, 'acknowledged message')}"
         culprits = {o.index for _, operations in anomalies for o in _culprits(operations)}
@@ -94,7 +92,7 @@ def _check(
             mark=mark,
             symptom=symptom,
             **data,
-        )
+        ).leading_with(each[:3] for each in described)
     if undecided := [channel for channel in found if channel.undecided()]:
         return inconclusive(property_name, _why_undecided(undecided), **data)
     return passed(

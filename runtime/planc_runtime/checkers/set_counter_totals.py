@@ -86,7 +86,9 @@ def _set_violation(
     culprits = {o.index for _, o in anomalies}
     mark = "lost" if kind == "missing" else "wrong"
     proof = [*(o for _, o in anomalies), *finals]
-    return violated(wanted, measured, proof, lines, culprits=culprits, mark=mark)
+    return violated(wanted, measured, proof, lines, culprits=culprits, mark=mark).leading_with(
+        [each] for each in lines
+    )
 
 
 def _read_whole(name: Hashable, changes: Iterable[Operation], finals: Iterable[Operation]) -> bool:

@@ -127,7 +127,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             mark={"lost": "lost", "duplicated": "again"}.get("".join(counts), "wrong"),
             symptom=anomalies[0].kind,
             **data,
-        )
+        ).leading_with(list(_evidence(each)) for each in shown)
     for each in found:
         if reason := _undecided(each, foreign_matters=once):
             return inconclusive(name, reason, **data)

@@ -38,9 +38,7 @@ class CommandTransport:
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
-        request = operation.build(
-            {"node": node_fields(endpoint), "tls": tls_files(endpoint), **scope}
-        )
+        request = operation.build({**endpoint.names, **scope})
         assert isinstance(request, Command)
         self.sent = False
         fields = await self._run_in_node(endpoint, request.argv) or await run(request.argv, self)
@@ -70,24 +68,6 @@ class CommandTransport:
 
     async def close(self) -> None:
         return
-
-
-def node_fields(endpoint: Endpoint) -> dict[str, Any]:
-    """Return the fields of `node` that a command can use."""
-    return {
-        "name": endpoint.node,
-        "ip": endpoint.address,
-        "ip6": endpoint.address6,
-        "port": endpoint.port,
-        "data": endpoint.data,
-    }
-
-
-def tls_files(endpoint: Endpoint) -> dict[str, str]:
-    """Return the TLS file paths that a command or a driver can use."""
-    config = endpoint.tls
-    found = {"ca": config.ca, "cert": config.cert, "key": config.key} if config else {}
-    return {name: path for name, path in found.items() if path}
 
 
 async def run(

@@ -49,10 +49,12 @@ class Unsendable(NotSent):
 class Rejected(NotSent):
     """The server answered the request that opens a stream with another HTTP status."""
 
-    def __init__(self, status: int) -> None:
+    def __init__(self, status: int, body: bytes = b"") -> None:
         super().__init__(f"the server answered {status}")
         self.status = status
         self.fields = {"status": status}
+        if body:
+            self.fields = {**self.fields, "text": body.decode(errors="replace")}
         self.word = f"stream refused: {status}"
         self.error_class = class_of_status(status, Outcome.FAIL)
         self.lasting = status < 500

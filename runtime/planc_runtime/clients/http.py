@@ -56,7 +56,7 @@ from planc_vocabulary.operation_verbs import VERBS
 
 CONNECT_SHARE = 0.5
 """Share of an operation's timeout that one connect may use. The rest is left for other nodes."""
-_JSON = frozenset({"json"})
+_JSON, _TEXT = frozenset({"json"}), frozenset({"text"})
 _NOT_FOUND = (404, 410)
 _MAX_CACHED_HEADS = 1024
 """Maximum number of cached response heads. The Date header makes a new one every second."""
@@ -287,6 +287,9 @@ class HttpTransport:
         reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.outcome is Outcome.OK:
             return reply
+        if "text" not in fields and response.body:
+            # A failure quotes it, although no expression of the plan reads it.
+            fields |= fields_of(response, _TEXT)
         reply.error_class = reply.error_class or class_of_status(response.status, reply.outcome)
         not_found = reply.outcome is Outcome.FAIL and response.status in _NOT_FOUND
         if not_found and (error := self._why_not_absent(operation, scope, response.status, reply)):

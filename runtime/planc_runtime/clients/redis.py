@@ -11,7 +11,6 @@ from dataclasses import asdict
 from functools import partial
 from typing import Any, cast
 
-from planc_runtime.clients.command_transport import node_fields, tls_files
 from planc_runtime.clients.credentials import of_redis
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.outcome import build_reply
@@ -141,8 +140,8 @@ class RedisTransport:
         """Send AUTH on a new connection if `connect` gives a password. Raises NotSent."""
         if self._spec.connect is None or self._logged_in.get(node.node) is connection:
             return
-        fields = node_fields(node) | asdict(of_redis(node.env, node.command))
-        names = {"node": {**fields, "env": node.env}, "tls": tls_files(node)}
+        fields = node.names["node"] | asdict(of_redis(node.env, node.command))
+        names = {"node": {**fields, "env": node.env}, "tls": node.names["tls"]}
         try:
             given = self._spec.connect(names)
         except LookupError as missing:

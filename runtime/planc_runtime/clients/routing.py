@@ -11,10 +11,12 @@ import contextlib
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.clients import http_redirects
 from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.exchange_text import operation_text
 from planc_runtime.clients.fast_path_sender import Sender
 from planc_runtime.clients.outcome import reply_for_error
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
@@ -160,7 +162,16 @@ class RoutedConnection:
             observer.defer(self._try_nodes(operation_spec, scope, deadline, sent=True))
         else:
             reply.node = self._endpoints[self.at].node
+            if reply.outcome is not Outcome.OK:
+                self._noted(reply, operation_spec, scope, self._endpoints[self.at])
             observer.ended(reply)
+
+    def _noted(self, reply: Reply, operation: OperationSpec, scope: Scope, at: Endpoint) -> Reply:
+        """Give the final reply of an operation its request, and sample it if it is an error."""
+        reply.request = reply.request or partial(operation_text, operation, scope, at)
+        if self._spec.errors is not None and not reply.succeeded:
+            self._spec.errors.add(self._spec.name, operation.name, reply, self._clock())
+        return reply
 
     async def _try_nodes(
         self, operation_spec: OperationSpec, scope: Scope, deadline: float, *, sent: bool = False
@@ -185,13 +196,13 @@ class RoutedConnection:
                 # An unreachable node must not hide the login failure on the other nodes.
                 last = login_failure
             if not can_retry:
-                return last
+                break
             self._next()
             if tries % len(self._endpoints) == 0:
                 if self._permanent or self._clock() + PAUSE >= deadline:
-                    return last
+                    break
                 await asyncio.sleep(PAUSE)
-        return last
+        return self._noted(last, operation_spec, scope, endpoint)
 
     async def close(self) -> None:
         await self._transport.close()
@@ -224,6 +235,7 @@ class RoutedConnection:
             answered = Reply(
                 reply.outcome, reply.value, reply.error, node, reply.fields, reply.error_class
             )
+            answered.request = reply.request
             return answered, self._misdirected(reply)
         if isinstance(self._transport, ShardedTransport):
             endpoint = self._transport.asked or endpoint

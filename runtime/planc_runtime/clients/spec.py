@@ -18,6 +18,7 @@ from planc_vocabulary.operation_verbs import canonical_verb
 
 if TYPE_CHECKING:
     from planc_runtime.clients.dialogue import DialogueSpec
+    from planc_runtime.clients.error_samples import ErrorSamples
     from planc_runtime.clients.flow_steps import FlowSpec
     from planc_runtime.clients.http_cookies import CookieJar
 
@@ -53,6 +54,16 @@ class Endpoint:
     @property
     def scheme(self) -> str:
         return "http" if self.tls is None else "https"
+
+    @property
+    def names(self) -> dict[str, dict[str, Any]]:
+        """The values of `node` and `tls` in a command or in the arguments of a driver."""
+        tls = {"ca": self.tls.ca, "cert": self.tls.cert, "key": self.tls.key} if self.tls else {}
+        address = {"ip": self.address, "ip6": self.address6, "port": self.port}
+        return {
+            "node": {"name": self.node, **address, "data": self.data},
+            "tls": {name: path for name, path in tls.items() if path},
+        }
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -253,3 +264,7 @@ class ClientSpec:
     """The cookies of one logical client. With `cookies`, a connection creates it if needed."""
     added: Counter[Added] = field(default_factory=Counter, compare=False)
     """The counter of the logins and resent requests, which all clients of a run share."""
+    errors: ErrorSamples | None = field(default=None, compare=False)
+    """The sample of errors, which all clients of a run share. A step quotes its own."""
+    refusal_wait: float = 0.0
+    """Seconds for which a stream that was refused waits for the body of the refusal."""

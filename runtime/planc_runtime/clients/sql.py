@@ -9,11 +9,12 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
+from functools import partial
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.command_transport import node_fields, tls_files
 from planc_runtime.clients.credentials import of_driver
 from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.exchange_text import request_text
 from planc_runtime.clients.outcome import build_reply, class_of_unreadable
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import (
@@ -151,10 +152,10 @@ class SqlTransport:
         if endpoint.node in self._open:
             return
         assert self._spec.connect is not None
-        node = node_fields(endpoint) | asdict(of_driver(self._spec.driver or "", endpoint.env))
+        node = endpoint.names["node"] | asdict(of_driver(self._spec.driver or "", endpoint.env))
         node["env"] = endpoint.env
         try:
-            given = self._spec.connect({"node": node, "tls": tls_files(endpoint)})
+            given = self._spec.connect({"node": node, "tls": endpoint.names["tls"]})
         except LookupError as missing:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",
@@ -250,13 +251,13 @@ class SqlTransport:
             if isinstance(result, SqlError) and result.lasting:
                 query = " ".join(text.split())
                 result = result._replace(message=f"{result.message}, in: {query[:_MAX_QUOTED]}")
-            self._require(result)
+            self._require(result, statement)
             columns, rows, changed = Rows(*result)
             named = [Row.of(columns, row) for row in rows]
             seen = {"rows": named, "changed": changed}
         return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
-    def _require(self, result: Any) -> None:
+    def _require(self, result: Any, statement: Statement | None = None) -> None:
         """Raise TransactionAborted for an SQL error, or NoResponse if the connection was lost."""
         if not isinstance(result, SqlError):
             return
@@ -275,7 +276,8 @@ class SqlTransport:
         found = class_of_sql_error(result.names | {result.code}, outcome)
         if result.lost:
             found = ReplyClass.ERROR
-        raise TransactionAborted(Reply(outcome, error=error, fields=fields, error_class=found))
+        request = None if statement is None else partial(request_text, statement)
+        raise TransactionAborted(Reply(outcome, None, error, None, fields, found, request=request))
 
 
 def _uncertain(reply: Reply) -> Reply:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from http import HTTPStatus
 from typing import Any
@@ -12,7 +13,7 @@ from typing import Any
 import h11
 import httpx
 
-from planc_runtime.clients.errors import NoResponse, Rejected
+from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
 from planc_runtime.clients.http_encoder import RequestEncoder, merge_headers
 from planc_runtime.clients.http_parser import join_headers
 from planc_runtime.clients.http_redirects import (
@@ -78,14 +79,19 @@ class SseTransport:
             media_type = headers.get("content-type", "").partition(";")[0].strip().lower()
             if status == HTTPStatus.OK and media_type == MEDIA_TYPE:
                 break
-            connection.close()
+            try:
+                body = await connection.start_of_body(
+                    self._spec.refusal_wait if status >= 400 else 0
+                )
+            finally:
+                connection.close()
             if status == HTTPStatus.OK:
                 raise _NoEventStream(media_type)
             redirect = redirect_target(request, status, headers, endpoint, (), self._spec.headers)
             # After a 303 the request has taken effect, which a failed redirect would hide.
             applied = status == SEE_OTHER and is_unsafe(request)
             if redirect is None or applied or hops == MAX_REDIRECTS:
-                raise Rejected(status)
+                raise Rejected(status, b"" if "content-encoding" in headers else body)
             request, self.sent = redirect[1], False
         return _EventStream(connection, headers.get("content-encoding", "identity"), wants_empty)
 
@@ -151,6 +157,13 @@ class _Response(StreamConnection[h11.Response | bytes]):
         self._parser = h11.Connection(h11.CLIENT)
         self._parser.send(h11.Request(method="GET", target="/", headers=[("Host", "-")]))
         self._parser.send(h11.EndOfMessage())
+
+    async def start_of_body(self, seconds: float) -> bytes:
+        if seconds:
+            with suppress(TimeoutError, NotSent, NoResponse):
+                async with asyncio.timeout(seconds):
+                    self.inbox.items.appendleft(await self.inbox.get())
+        return b"".join(each for each in self.inbox.items if isinstance(each, bytes))
 
     def data_received(self, data: bytes) -> None:
         try:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from functools import partial
 from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.exchange_text import operation_text
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import (
     POSITION,
@@ -16,6 +18,8 @@ from planc_runtime.clients.streams import (
     StreamingTransport,
     is_wanted,
 )
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 
 RECONNECT_PAUSE = 0.1
@@ -142,6 +146,12 @@ class Subscriber:
         except (NotSent, NoResponse) as error:
             self.error, self.reachable_since = error.word, inf
             error_class = error.error_class
+            if self._spec.errors is not None:
+                reply = Reply(
+                    Outcome.FAIL, None, error.word, endpoint.node, {**error.fields}, error_class
+                )
+                reply.request = partial(operation_text, self._operation, scope, endpoint)
+                self._spec.errors.add(self._spec.name, self._operation.name, reply, self._clock())
         else:
             self.error, self.heard_at = None, self._clock()
             self.reachable_since = min(self.reachable_since, self.heard_at)

@@ -119,7 +119,7 @@ class WebSocketTransport:
         headers = checked_headers(merge_headers(host, self._spec.headers, request.headers))
         headers = {name.lower(): value for name, value in headers.items()}
         protocols = headers.pop("sec-websocket-protocol", "").replace(",", " ").split()
-        connection = _WebSocket()
+        connection = _WebSocket(self._spec.refusal_wait)
         try:
             handshake = connection.protocol.send(
                 events.Request(
@@ -171,8 +171,10 @@ def _unframed(fields: dict[str, Any]) -> dict[str, Any]:
 class _WebSocket(StreamConnection[dict[str, Any]]):
     """Implements `MessageStream`. The first item of its inbox is the headers of the handshake."""
 
-    def __init__(self) -> None:
+    def __init__(self, refusal_wait: float = 0.0) -> None:
         super().__init__()
+        self._refusal_wait = refusal_wait
+        self._refusal: Rejected | None = None
         self.protocol = WSConnection(ConnectionType.CLIENT)
         self.listening = True
         """False between requests, when messages are discarded."""
@@ -205,7 +207,7 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
             raise
 
     def end(self, error: Exception) -> None:
-        super().end(error)
+        super().end(self._refusal or error)
         if self._dialogue is not None:
             self._dialogue.stop()
 
@@ -240,6 +242,12 @@ class _WebSocket(StreamConnection[dict[str, Any]]):
             case events.AcceptConnection():
                 self._accepted = True
                 self.inbox.put(join_headers(event.extra_headers))
+            case events.RejectConnection(has_body=True) if self._refusal_wait:
+                self._refusal = Rejected(event.status_code)
+                asyncio.get_running_loop().call_later(self._refusal_wait, self.close)
+            case events.RejectData() if self._refusal:
+                self._refusal = Rejected(self._refusal.status, bytes(event.data))
+                self.close()
             case events.RejectConnection():
                 self.end(Rejected(event.status_code))
             case events.CloseConnection():

@@ -129,7 +129,7 @@ class Lifecycle:
         default = TIMEOUT if self.topology.nodes() else None
         seconds = default if limit is None else number(limit, self.context.scope())
         seconds = None if seconds is None else seconds * self.config.options.stretch
-        began = self.context.now()
+        began = self.outcome.phases.ready_at = self.context.now()
         try:
             async with asyncio.timeout(seconds) as time_limit, self.aborts.guarding():
                 self.time_limit.timeout = time_limit

@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
@@ -22,6 +21,7 @@ from planc_runtime.engine.scenario_folder import (
     writing,
 )
 from planc_runtime.engine.single_run import run_once
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 from planc_runtime.engine.verdicts.joint_verdict import FinishedRun, join

@@ -9,6 +9,7 @@ from random import Random
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -26,6 +27,8 @@ class ScenarioConfig:
     """The scenario's output folder."""
     added: Counter[Added] = field(default_factory=Counter, kw_only=True, compare=False)
     """The requests that planc has added in this run. Whatever sends one counts it here."""
+    errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
+    """The errors that the loads and the checks of this run got."""
     run: Run = Run.DECLARED
     fresh_keys: bool = False
     """True if the data of an earlier run has outlived its cluster."""

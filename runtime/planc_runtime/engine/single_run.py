@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.loads.version_switches import is_at_least
+from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -25,6 +25,7 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.verdicts import scenario_verdict
 from planc_runtime.engine.verdicts.joint_verdict import FinishedRun
 from planc_runtime.engine.wiring import assemble
@@ -165,7 +166,7 @@ async def _run_in_world(
     notes: RunNotes,
     world: World,
 ) -> None:
-    config = replace(config, added=Counter())
+    config = replace(config, added=Counter(), errors=ErrorSamples())
     # Only the world knows whether it has adopted a release.
     notes.is_running_system = isinstance(world, SharesData) and world.shares_data
     if notes.is_running_system and not config.declaration.stress:

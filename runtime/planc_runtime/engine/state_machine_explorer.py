@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
+from planc_runtime.clients.exchange_text import error_text
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -186,7 +187,7 @@ class _Walk:
         args = [node.name][: len(parameters)]
         on = NamedValue(NodeSet((node,), single=True), node.name)
         reply = await self._executor.reply(self._machine.client, event, args, on)
-        return reply.outcome, reply.error
+        return reply.outcome, reply.error and error_text(reply)
 
     async def _state(self, node: ClusterNode) -> str | None:
         await self._observer.poll(node)

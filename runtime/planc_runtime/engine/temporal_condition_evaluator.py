@@ -37,6 +37,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import SourceLocation
@@ -51,7 +52,7 @@ _IMMEDIATE_THRESHOLD = 0.0005
 """Waits shorter than this many seconds are reported as immediate."""
 
 
-class WaitTimedOut(StepFailed):
+class WaitTimedOut(RequestFailed):
     """The condition that a step waited for did not become true in time."""
 
 
@@ -139,6 +140,7 @@ class Conditions:
         return replace(
             min(deciding.values(), key=lambda each: not wanted and not each.holds),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
+            quotes=[quote for each in deciding.values() for quote in each.quotes],
             doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
             unknowns=[
                 f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns
@@ -181,10 +183,17 @@ class Conditions:
         if delay := self.overload.explain_delay(began):
             measured = f"inconclusive: {measured}, {delay}"
             return Verdict(
-                Result.INCONCLUSIVE, measured, wanted, evidence(last), kind=ResultKind.OVERLOAD
+                Result.INCONCLUSIVE,
+                measured,
+                wanted,
+                evidence(last),
+                kind=ResultKind.OVERLOAD,
+                examples=last.examples,
             )
         kind = ResultKind.CHECK if last.condition_error else ResultKind.MISSED_DEADLINE
-        return Verdict(Result.FAILED, measured, wanted, evidence(last), kind=kind)
+        return Verdict(
+            Result.FAILED, measured, wanted, evidence(last), kind=kind, examples=last.examples
+        )
 
     async def stays(
         self, condition: Any, seconds: float, cut: Callable[[Verdict], object] | None = None
@@ -223,7 +232,7 @@ class Conditions:
         measured = f"the condition did not become true within {seconds:g} s"
         if delay := self.overload.explain_delay(since):
             return Overloaded(f"inconclusive: {measured}, {delay}: {seen}")
-        return WaitTimedOut(f"{measured}: {seen}")
+        return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
 
     def monitor(
         self, condition: Any, wanted: bool, location: SourceLocation | None
@@ -253,7 +262,14 @@ def unseen(last: Sample, wanted: str) -> Verdict:
 
 def not_rejected(last: Sample, wanted: str) -> Verdict:
     """Return the verdict on a `fails` that holds although the service may have accepted it."""
-    return Verdict(Result.INCONCLUSIVE, last.doubt, wanted, last.seen, kind=ResultKind.NOT_REJECTED)
+    return Verdict(
+        Result.INCONCLUSIVE,
+        last.doubt,
+        wanted,
+        last.seen,
+        kind=ResultKind.NOT_REJECTED,
+        examples=last.examples,
+    )
 
 
 def require_seen_roles(
@@ -384,7 +400,13 @@ class InvariantMonitor:
         wanted = wanted or f"{keyword} {describe(self.condition)}"
         if self.violation is not None:
             violated = f"it {'did not hold' if self.wanted else 'held'} at {self.violated_at:.3f} s"
-            return Verdict(Result.FAILED, violated, wanted, self.violation.seen)
+            return Verdict(
+                Result.FAILED,
+                violated,
+                wanted,
+                self.violation.seen,
+                examples=self.violation.examples,
+            )
         if not self.samples:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown

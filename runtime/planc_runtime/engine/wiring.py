@@ -30,7 +30,6 @@ from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
-from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -68,6 +67,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
@@ -227,7 +227,7 @@ def assemble(
     log_checks = LogChecks(config, topology, context, phases, log_timestamps)
     overload_check = OverloadCheck(phases, overload)
     measure_checks = MeasureChecks(
-        topology, context, oplog, phases, gauges, scraper, overload_check
+        topology, context, oplog, phases, gauges, scraper, overload_check, config.errors
     )
     baselines = Baselines(config, world, context, recorder, phases)
     sources = SourceReader(fanout, executor, config.added)

@@ -6,11 +6,13 @@ Inconclusive is never a pass.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Sequence, Set
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from itertools import islice
 from typing import Any
 
+from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -49,6 +51,14 @@ class Verdict:
     kind: ResultKind = ResultKind.CHECK
     symptom: str = ""
     """How a check failed, such as "lost" or "G1c". It does not vary between runs of one bug."""
+    examples: Sequence[Exchange] = ()
+    further: Set[str] = frozenset()
+    """The lines of the evidence that are only further examples. The report alone shows them."""
+
+    def leading_with(self, examples: Iterable[Sequence[str]]) -> Verdict:
+        """Mark all evidence as further, except for the lines of the first of these examples."""
+        shown = {line for lines in islice(examples, EXAMPLES) for line in lines}
+        return replace(self, further=frozenset(self.evidence) - shown)
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,10 @@ class Reply:
     """Why the outcome is not ok. Read `reply_class`, which also covers replies without one."""
     extra: dict[str, Any] | None = None
     """Entries for the `extra` of the operation in the history."""
+    request: Callable[[], str] | None = field(default=None, compare=False, repr=False)
+    """Returns the text of the request, for the message of a failure."""
+    last_step: Reply | None = field(default=None, compare=False, repr=False)
+    """The reply to the last request of a flow."""
 
     @property
     def reply_class(self) -> ReplyClass:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
+from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.expr import AsyncExpr, Expr, Var, describe, only_expressions, value_of
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
@@ -38,6 +39,7 @@ class CallOutcome:
     """The reason why the call never reached the system, if the test caused that."""
     not_rejected: str = ""
     """The reason why a call that did not succeed is no evidence of a rejection, with advice."""
+    quote: Quote | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -5,10 +5,13 @@ node.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from itertools import islice
 from typing import Any
 
-from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.interfaces.exchange import EXAMPLES, Quote
+from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
@@ -118,6 +121,30 @@ class OnEachNode(Expr):
                 failed.append(node)
         for node in failed or self.nodes:
             yield from (f"on {node}: {text}" for text in seen[node])
+
+
+def quotes_in(expression: Any, scope: Scope) -> tuple[Quote, ...]:
+    """Return the first requests whose responses an expression reads."""
+    return tuple(islice(dict.fromkeys(_quotes(expression, scope)), EXAMPLES))
+
+
+def _quotes(part: Any, scope: Scope) -> Iterator[Quote]:
+    match part:
+        case OnEachNode():
+            for own in (replace(scope, responder=node) for node in part.nodes):
+                with suppress(Missing):
+                    if part.condition.value(own):
+                        continue
+                yield from _quotes(part.condition, own)
+        case MultiNodeResult() if scope.responder in part.answers:
+            yield from _quotes(part.answers[scope.responder], scope)
+        case CallCondition():
+            if isinstance(outcome := scope.readings.get(id(part)), CallOutcome) and outcome.quote:
+                yield outcome.quote
+        case Expr():
+            yield from part.quotes if isinstance(part, NamedValue) else ()
+            for inner in part.parts():
+                yield from _quotes(inner, scope)
 
 
 def per_node(condition: Any) -> Any:

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
+from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.comparison_type_check import type_mismatch
 from planc_runtime.plan.location import SourceLocation
@@ -197,6 +198,8 @@ class NamedValue(Expr):
     known: Any
     name: str | None = None
     location: SourceLocation | None = None
+    quotes: tuple[Quote, ...] = field(default=(), kw_only=True, repr=False)
+    """The requests from whose responses the value comes."""
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)

@@ -3,35 +3,22 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 
-from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.report.model import WORST_FIRST, RunReport
+from planc_runtime.results.failure_text import failure_rows
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.text_sanitizer import sanitize
 
 SENTENCE = 300
 """The maximum length of a one-sentence reason."""
 _NEXT_SENTENCE = re.compile(r"(?<=[\w)'`])\. (?=[A-Z])")
-EVIDENCE_LINES = 30
-"""The maximum number of evidence lines. The rest is in summary.json and on the plan's page."""
 
 
 def describe(summary: ScenarioSummary) -> str:
     """Describe why a scenario did not pass: the plan's lines, followed by the evidence."""
     lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
-    if summary.because:
-        lines.append(f"{summary.verdict}: {summary.because}")
-    for expectation in summary.expectations:
-        if expectation.result is not Result.PASSED:
-            lines += ["", *_expectation(expectation)]
-    missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
-    lines += [f"{each.line}  {each.name}: {each.hold}: {each.proof}" for each in missed]
-    lines += summary.describe_rollbacks()
-    lines += [f"{each.line}  {each.text}  (not reached)" for each in summary.not_reached]
+    lines += map(str, failure_rows(summary))
     lines += [f"network of {condition}" for condition in summary.conditions]
     lines += summary.remarks
     if summary.replay:
@@ -63,15 +50,6 @@ def _split_reason(summary: ScenarioSummary) -> tuple[str, str]:
         return line, more
     first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)
     return first.removesuffix(":"), "\n".join(part for part in (*others, more) if part)
-
-
-def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
-    yield f"{expectation.line}  {expectation.text}"
-    yield f"    measured: {expectation.measured}"
-    if expectation.wanted:
-        yield f"    wanted:   {expectation.wanted}"
-    evidence = head_lines(expectation.evidence, EVIDENCE_LINES, "are on the plan's page")
-    yield from (f"    {line}" for line in (*evidence, *expectation.log_lines))
 
 
 def totals(run: RunReport) -> str:

@@ -8,6 +8,7 @@ from itertools import islice
 from pathlib import Path
 from urllib.parse import quote
 
+from planc_runtime.interfaces.exchange import EXAMPLES
 from planc_runtime.report import (
     annotated_source,
     counterexample_diagram,
@@ -23,7 +24,13 @@ from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.coverage_totals import Coverage
-from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
+from planc_runtime.results.failure_text import Row, examples_for, exchange_rows, failures_of
+from planc_runtime.results.summary import (
+    ExpectationSummary,
+    FaultSummary,
+    ScenarioSummary,
+    ScenarioVerdict,
+)
 
 MAX_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
@@ -63,6 +70,7 @@ class ScenarioView:
     simulated: str
     """The duration in virtual time, on the simulator."""
     sentences: Explanation
+    exchanges: list[Row]
     proofs: Sequence[CounterexampleView]
     charts: Sequence[metric_chart.Chart]
     faults: Sequence[FaultRow]
@@ -149,6 +157,7 @@ def _scenario(
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
         sentences=explain_verdict(summary, scenario_events),
+        exchanges=[] if summary.verdict is ScenarioVerdict.PASSED else _exchanges(summary),
         proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
         charts=metric_chart.charts(summary.expectations, summary.faults, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
@@ -165,6 +174,12 @@ def _scenario(
         ],
         hits=hits(summary, scenario_events),
     )
+
+
+def _exchanges(summary: ScenarioSummary) -> list[Row]:
+    later = (example for each in failures_of(summary) for example in each.examples)
+    shown = list(dict.fromkeys([*examples_for(summary), *later]))[: 3 * EXAMPLES]
+    return [row for each in shown for row in exchange_rows(each) if row.text]
 
 
 def _counterexample(

@@ -15,6 +15,7 @@ from typing import Any, Literal
 from pydantic import Field
 
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.additions import Added, describe_added
@@ -60,6 +61,10 @@ class ExpectationSummary(Record):
     evidence: list[str] = Field(default_factory=list)
     """The minimal evidence as lines of text. It is empty if the expectation passed."""
     data: dict[str, Any] = Field(default_factory=dict)
+    further: list[int] = Field(default_factory=list)
+    """The positions of the lines of the evidence that are only further examples."""
+    examples: list[Exchange] = Field(default_factory=list)
+    """Requests whose responses contradict the expectation."""
     log_lines: list[str] = Field(default_factory=list)
     """A heading and the nodes' log lines that are nearest to the violation and mention it."""
     run: Run | None = None
@@ -213,6 +218,10 @@ class ScenarioSummary(Record):
     """The reason for the verdict. It is empty if the scenario passed."""
     reasons: list[Reason] = Field(default_factory=list)
     """Everything besides the expectations that keeps the run from passing."""
+    errors: list[Exchange] = Field(default_factory=list)
+    """One sample of each kind of error that the loads got, with the most telling first."""
+    logged: list[str] = Field(default_factory=list)
+    """The errors that the nodes logged, grouped and counted. It is empty for a pass."""
     reach: list[Reached] = Field(default_factory=list)
     added: dict[Added, int] = Field(default_factory=dict)
     """The requests that planc sent besides the loads and steps of the plan."""

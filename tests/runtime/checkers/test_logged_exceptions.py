@@ -13,9 +13,9 @@ from planc_runtime.checkers.log_exception_parser import (
     LoggedException,
     exceptions_in,
     fatal_exception,
-    summarize_exceptions,
 )
 from planc_runtime.checkers.log_patterns import Log
+from planc_runtime.checkers.logged_errors import summarize_errors
 from planc_runtime.history.log_timestamps import LogSizes
 
 ROOT = Path("/project")
@@ -67,7 +67,7 @@ def test_each_kind_is_reported_once_and_the_most_frequent_first(tmp_path: Path) 
         path.write_text("".join(map(traceback, kinds)))
         logs.append(Log(f"n{number}", path, LogSizes()))
     logs.append(Log("n9", tmp_path / "never started.log", LogSizes()))
-    assert summarize_exceptions(logs, ROOT) == [
+    assert summarize_errors(logs, ROOT, ready=0, since=0, healed=0) == [
         "n0, n1 logged 3 times: KeyError: 1 (plans/shop/stock.py:47)",
         "n1 logged 1 time: Odd: one (plans/shop/stock.py:47)",
     ]

@@ -8,24 +8,24 @@ import re
 import textwrap
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
 from planc.runner.determinism_check import Difference
 from planc.runner.flake_rates import by_scenario, flake_rates
+from planc_runtime.results.failure_text import Row, failure_rows, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, StatementSummary
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
     from rich.console import Console
 
-EVIDENCE_LINES = 12
-"""The maximum number of lines of evidence. The report has all of them."""
+SEEDS = 20
 REMARKS = 3
 """The maximum number of remarks per scenario. Its summary.json has all of them."""
-Failure = ExpectationSummary | StatementSummary
 _WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
 
 
@@ -117,76 +117,53 @@ def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
 
 
 def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports: Path) -> None:
-    """Print each failure with its location, values, evidence and replay command.
+    """Print one failure of each scenario, with its cause, examples and replay command.
 
     Lines are wrapped at the console's width. The command is not, so that it can be copied.
     """
-    for outcome in outcomes:
-        if outcome.ok:
+    for runs in by_scenario(outcomes).values():
+        failed = sorted(
+            (e for e in runs if not e.ok), key=lambda e: (e.verdict != "failed", e.seed)
+        )
+        if not failed:
             continue
-        style = STYLE.get(outcome.verdict)
-        summary = ScenarioSummary.find(reports / outcome.folder)
-        failures = _failures(summary)
+        outcome, summary = failed[0], ScenarioSummary.find(reports / failed[0].folder)
+        run = f"  (in the {summary.run} run)" if summary and summary.run else ""
         console.print()
-        _print(console, f"{outcome.line}  {outcome.title}{_run_of(summary)}", 2, "bold")
-        reason = _without_repeated_failure(outcome.because, failures)
-        # An exit that the plan allows is only context, so it follows the failures.
-        exits = summary.exits if summary else ()
-        is_context = outcome.verdict == "failed" and reason != outcome.because
-        is_allowed_exit = is_context and any(each.cause for each in exits)
-        reason = reason.replace("\n", "\n    ")
-        reason, background = ("", reason) if is_allowed_exit else (reason, "")
-        _print(console, f"  {outcome.verdict}{': ' if reason else ''}{reason}", 4, style)
-        for failure in failures:
-            for line, indent in _lines(failure):
-                _print(console, line, indent)
-        if background:
-            _print(console, f"  note: {background}", 4)
-        for line in summary.describe_rollbacks() if summary else ():
-            _print(console, f"  note: {line}", 4)
+        _print(console, f"{outcome.line}  {outcome.title}{run}", 2, "bold")
+        if summary is None:
+            rows = [Row("", f"{outcome.verdict}: {outcome.because}")]
+        else:
+            known = {"verdict": outcome.verdict, "because": outcome.because}
+            rows = failure_rows(summary.model_copy(update=known))
+        for row in rows:
+            style = None if row.label else STYLE.get(outcome.verdict)
+            indent = len(row.label) + (2 if row.label.strip() else 6)
+            _print(console, textwrap.indent(str(row), "  "), indent, style)
+        for line in _seeds_by_cause(failed, reports) if len(runs) > 1 else ():
+            _print(console, f"  {line}", 4)
         if outcome.replay:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
 
 
-def _run_of(result: ScenarioSummary | ExpectationSummary | None) -> str:
-    return f"  (in the {result.run} run)" if result and result.run else ""
+def _seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:
+    """List the seeds of the first failure, and then those of any that ended in another way."""
+    causes: dict[tuple[str, ...], list[ScenarioResult]] = {}
+    for each in failed:
+        summary = ScenarioSummary.find(reports / each.folder)
+        first = [e.line + e.text for e in failures_of(summary)[:1]] if summary else []
+        causes.setdefault((each.verdict, *first), []).append(each)
+    for place, runs in enumerate(causes.values()):
+        reason = f": {_first_line(runs[0].because)}" if place else ""
+        yield f"{runs[0].verdict} with seed{'s' * (len(runs) > 1)} {_listed_seeds(runs)}{reason}"
 
 
-def _failures(summary: ScenarioSummary | None) -> list[Failure]:
-    """Return the expectations of a scenario that did not pass, and the statements not reached."""
-    if summary is None:
-        return []
-    return [
-        *(each for each in summary.expectations if each.result != "passed"),
-        *summary.not_reached,
-    ]
-
-
-def _without_repeated_failure(because: str, failures: Sequence[Failure]) -> str:
-    """Remove the first line of a reason if it only repeats one of the failures."""
-    first, _, rest = because.partition("\n")
-    repeated = any(first.startswith(f"{each.line}: {each.text}: ") for each in failures)
-    return rest if repeated else because
-
-
-def _lines(failure: Failure) -> Iterator[tuple[str, int]]:
-    """Yield the lines for a failure, each with the indentation of its continuation lines."""
-    head = f"  {failure.line}  {failure.text}"
-    if not isinstance(failure, ExpectationSummary):
-        yield f"{head}  (not reached)", 6
-        return
-    yield head + _run_of(failure), 6
-    yield f"      measured: {failure.measured}", 16
-    if failure.wanted:
-        yield f"      wanted:   {failure.wanted}", 16
-    evidence = failure.evidence
-    shown = EVIDENCE_LINES if len(evidence) > EVIDENCE_LINES + 1 else len(evidence)
-    for line in evidence[:shown]:
-        yield f"      {line}", 10
-    if len(evidence) > shown:
-        yield f"      ... {len(evidence) - EVIDENCE_LINES} more lines are in the report", 10
-    for line in failure.log_lines:
-        yield f"      {line}", 19
+def _listed_seeds(runs: Sequence[ScenarioResult]) -> str:
+    parts = []
+    for _, group in groupby(enumerate(each.seed for each in runs), lambda e: e[1] - e[0]):
+        row = [str(seed) for _, seed in group]
+        parts += row if len(row) < 3 else [f"{row[0]} to {row[-1]}"]
+    return ", ".join(parts[:SEEDS]) + (" and others" if len(parts) > SEEDS else "")
 
 
 def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:

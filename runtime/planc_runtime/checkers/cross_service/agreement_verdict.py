@@ -63,7 +63,9 @@ def agreement_verdict(
         if any(each.comparison.is_intermittent for each in failed):
             measured += ", except in some reads"
         lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
-        return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed))
+        return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed)).leading_with(
+            list(_lines(each, faults, keyed)) for each in failed
+        )
     for state, reason in _DOUBTS.items():
         if found := [each for each in subjects if each.comparison.state == state]:
             scope = f"for {len(found):,} of {total}, " if keyed else ""

@@ -126,7 +126,10 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
         data |= _counterexample([*shown, *rest])
     measured += f" ({counted(findings.required, 'operation')} acknowledged)"
     symptom = DUPLICATED if counts[DUPLICATED] else ""
-    return Verdict(Result.FAILED, measured, evidence=lines, data=data, symptom=symptom)
+    verdict = Verdict(Result.FAILED, measured, evidence=lines, data=data, symptom=symptom)
+    of_each_kind = [_line(found[0], faults) for found in by_kind.values() if found]
+    examples = dict.fromkeys([*notes, *of_each_kind, *lines])
+    return verdict.leading_with([each] for each in examples)
 
 
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:

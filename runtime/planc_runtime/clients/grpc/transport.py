@@ -272,6 +272,7 @@ class StreamEnded(NoResponse):
     def __init__(self, code: str, details: str) -> None:
         super().__init__(details)
         self.word = "the stream ended" if code == "OK" else code
+        self.fields = {"status": code, "details": details}
 
 
 class GrpcStream:

@@ -8,6 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
+from functools import partial
 from math import inf
 from socket import gaierror
 from ssl import SSLError
@@ -18,10 +19,13 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
+from planc_runtime.clients.exchange_text import content_of, exchange_of, step_exchange
 from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
+from planc_runtime.clients.spec import Command
+from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
@@ -45,8 +49,10 @@ from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.interfaces.exchange import Quote, RequestFailed
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 from planc_runtime.plan.entities import Client, Schedule
+from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import NOTHING, Http
@@ -66,8 +72,9 @@ class NoResponse(StepFailed):
     unknown.
     """
 
-    def __init__(self, request: str, error: str, ending: ReplyClass) -> None:
-        super().__init__(f"{request} got no answer: {error}", help=suggest_fix(error))
+    def __init__(self, request: str, error: str, ending: ReplyClass, node: str = "") -> None:
+        where = f" on {node}" if node else ""
+        super().__init__(f"{request}{where} got no answer: {error}", help=suggest_fix(error))
         self.error = error
         self.ending = ending
 
@@ -143,7 +150,7 @@ class CallExecutor:
             )
             if client.over == "sql" and reply.reply_class is ReplyClass.CONNECTION_REFUSED:
                 message += f"; the log of {reply.node or 'each node'} says whether it listens there"
-            raise StepFailed(message, help=suggest_fix(reply.error))
+            raise RequestFailed(message, partial(exchange_of, reply), help=suggest_fix(reply.error))
         return reply
 
     async def reply(
@@ -225,7 +232,9 @@ class CallExecutor:
             try:
                 action = steps.send(reply)
             except StopIteration as end:
-                return cast("Reply", end.value)
+                ended = cast("Reply", end.value)
+                ended.last_step = reply
+                return ended
             if isinstance(action, tuple):
                 reply = await self._invoke(client, action[0].operation, action[1], on, origin)
             else:
@@ -260,7 +269,7 @@ class CallExecutor:
         timeout: Any,  # noqa: ASYNC109
         must: bool,
         origin: Any = None,
-    ) -> Any:
+    ) -> tuple[dict[str, Any], Quote]:
         """Send a request, and return its status, headers, json, text and latency in seconds.
 
         Raises StepFailed if there is no response, or with `must` if the status is an error.
@@ -277,6 +286,7 @@ class CallExecutor:
         certificates = self._certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
+        node = self._node_at(request.path)
         try:
             fields = await self._controls.http(
                 request.method,
@@ -287,17 +297,31 @@ class CallExecutor:
         except TimeoutError:
             self._oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
-            raise NoResponse(request_line, message, ReplyClass.TIMEOUT) from None
+            raise NoResponse(request_line, message, ReplyClass.TIMEOUT, node) from None
         except (NotSent, NoAnswer) as error:
-            raise NoResponse(request_line, failure_text(error, tls), _ending(error)) from None
+            raise NoResponse(request_line, failure_text(error, tls), _ending(error), node) from None
         if fields["status"] in BUSY_STATUSES:
             self._oplog.turned_away.append(self.now())
         self._oplog.http_error_at = began if fields["status"] >= 500 else -inf
+        quote = partial(step_exchange, request, node, fields)
         if must and fields["status"] >= 400:
-            raise StepFailed(f"{request_line} answered {fields['status']}")
-        return {**fields, "latency": self._context.now() - began}
+            raise RequestFailed(f"{request_line} answered {fields['status']}", quote)
+        return {**fields, "latency": self._context.now() - began}, quote
 
-    async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
+    def _node_at(self, url: str) -> str:
+        """Return the name of the node that a URL leads to, or an empty string."""
+        place = url.partition("://")[2].partition("/")[0]
+        return next(
+            (
+                node.name
+                for node in self._topology.nodes()
+                for port in node.placement.ports.values()
+                if place == host_port(node.host, port)
+            ),
+            "",
+        )
+
+    async def exec(self, text: Any, on: Any, *, must: bool) -> tuple[dict[str, Any], Quote]:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
@@ -316,10 +340,11 @@ class CallExecutor:
             node = self._node((await wait_for_nodes(on, self._topology, self._context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
             result = await self._commands.run_on_node(node, argv)
+        quote = partial(step_exchange, Command(argv), "" if on is None else node.name, result)
         if must and result["exit"] != 0:
-            message = (result["errors"] or result["output"]).strip() or "it wrote nothing"
-            raise StepFailed(f"{argv[0]} ended with {result['exit']}: {message}")
-        return result
+            message = excerpt(content_of(result)) or "it wrote nothing"
+            raise RequestFailed(f"{argv[0]} ended with {result['exit']}: {message}", quote)
+        return result, quote
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
         return await self.as_tester(self._user_code.call(reference, await self._values(args)))
@@ -381,7 +406,7 @@ def _ending(error: NotSent | NoAnswer) -> ReplyClass:
 def _unless_violated(reply: Reply) -> Reply:
     """Raise StepFailed if an `expect` of a flow was false, even if the plan examines the reply."""
     if reply.reply_class is ReplyClass.VIOLATED:
-        raise StepFailed(f"in a flow, an {reply.error}")
+        raise RequestFailed(f"in a flow, an {reply.error}", partial(exchange_of, reply))
     return reply
 
 

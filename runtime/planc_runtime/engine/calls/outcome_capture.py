@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.clients.error_hints import suggest_fix
+from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
 from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
 from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
@@ -70,8 +71,10 @@ async def ending_of(
                 outcome = await _of_request(steps, first, rest[0], step.options)
                 doubt = evidence.doubt_of_status(outcome.names["status"])
                 return replace(outcome, not_rejected=doubt)
-        result = await steps.exec(first, step.options["on"], must=False)
-        outcome = CallOutcome(result["exit"] == 0, f"ended with {result['exit']}", names=result)
+        result, quote = await steps.exec(first, step.options["on"], must=False)
+        outcome = CallOutcome(
+            result["exit"] == 0, f"ended with {result['exit']}", names=result, quote=quote
+        )
         if result["exit"] == NOT_FOUND:
             return replace(outcome, unsent="its program was not found")
         return outcome
@@ -96,12 +99,19 @@ def _of_client(reply: Reply) -> CallOutcome:
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     text = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return CallOutcome(ok, text, reply.reply_class in LATE, names, suggest_fix(reply.error))
+    return CallOutcome(
+        ok,
+        text,
+        reply.reply_class in LATE,
+        names,
+        suggest_fix(reply.error),
+        quote=partial(exchange_of, reply),
+    )
 
 
 async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:
     given = {"headers": None, "json": NOTHING, "body": None, "timeout": None, **options}
-    fields = await steps.http(method, url, must=False, **given)
+    fields, quote = await steps.http(method, url, must=False, **given)
     status = fields["status"]
     names = {**fields, "error": str(status) if status >= 400 else None}
-    return CallOutcome(status < 400, f"answered {status}", names=names)
+    return CallOutcome(status < 400, f"answered {status}", names=names, quote=quote)

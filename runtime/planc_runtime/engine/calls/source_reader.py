@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.exchange_text import error_text
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.errors import Inconclusive, StepFailed
@@ -82,16 +83,18 @@ class SourceReader:
             if step.kind == "call":
                 return await self._call(step)
             if step.kind == "exec":
-                result = await self.executor.exec(first, step.options["on"], must=True)
+                result, _ = await self.executor.exec(first, step.options["on"], must=True)
                 return _default_value(result, "output")
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
-            fields = await self.executor.http(
+            fields, quote = await self.executor.http(
                 first, rest[0], must=False, **{**options, **step.options}
             )
         except StepFailed as error:
             return Unreadable(error.message)
         if not 200 <= (status := fields["status"]) < 300:
-            return Unreadable(f"{step.describe()} answered {status}", status in (404, 410))
+            return Unreadable(
+                f"{step.describe()} answered {quote().response}", status in (404, 410)
+            )
         return _default_value(fields, "json")
 
     async def _call(self, step: Step) -> Any:
@@ -100,7 +103,7 @@ class SourceReader:
         reply = await self.executor.observe(client, name, arguments, on, origin)
         if reply.outcome is not Outcome.OK:
             node = f" on {reply.node}" if reply.node else ""
-            reason = f"{step.describe()}{node} ended {reply.outcome.value}: {reply.error}"
+            reason = f"{step.describe()}{node} ended {reply.outcome.value}: {error_text(reply)}"
             return Unreadable(
                 reason, reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
             )

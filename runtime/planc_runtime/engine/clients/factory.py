@@ -34,6 +34,7 @@ from planc_runtime.engine.nodes.template_rendering import (
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import can_be_absent
@@ -59,6 +60,10 @@ from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
 from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_vocabulary.port_selection import having_port, port_number
+from planc_vocabulary.simulator_versions import STRESS_RUNS
+
+_REFUSAL_WAIT = 0.25
+"""Many servers write the body of a response just after its head."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,14 +95,19 @@ class ClientFactory:
             else _shape(op)
             for name, op in client.operations.items()
         }
+        seconds = number(client.timeout if timeout is None else timeout, scope)
         spec = clients.ClientSpec(
             name=client.name,
             over=client.over,
             operations=with_flows(client, operations, scope),
             cookies=client.cookies,
             added=self.config.added,
+            errors=self.config.errors if host is None else None,
+            refusal_wait=min(_REFUSAL_WAIT, seconds / 4)
+            if is_at_least(STRESS_RUNS, self.config)
+            else 0.0,
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
-            timeout=number(client.timeout if timeout is None else timeout, scope),
+            timeout=seconds,
             route=client.route,
             fail_on=frozenset(client.fail_on),
             unknown_on=frozenset(client.unknown_on),

@@ -6,7 +6,6 @@ from collections.abc import Callable
 from functools import partial
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.clients.command_transport import node_fields, tls_files
 from planc_runtime.clients.program_transport import ProgramTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.engine.nodes.template_rendering import render_argv
@@ -28,7 +27,7 @@ def program_transport(
         raise NotSupported(world.name, "run programs", help=reason)
 
     def command(endpoint: Endpoint) -> tuple[str, ...]:
-        names = {"node": node_fields(endpoint), "tls": tls_files(endpoint)}
+        names = endpoint.names
         return render_argv(client.program, Scope(names, scope.view))
 
     log = config.folder.absolute() / "logs" / f"client-{client.name}.log"

@@ -7,8 +7,8 @@ from functools import partial
 from planc_runtime.engine.frozen_loads.steering import BurstShape
 from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.loads.policy import repeats_keys
-from planc_runtime.engine.loads.version_switches import is_at_least, seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.version_switches import is_at_least, seeks_conditions
 from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec

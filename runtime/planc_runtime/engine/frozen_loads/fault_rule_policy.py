@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from planc_runtime.engine.frozen_loads.burst_policy import keeps_damage, orders_races, reads_first
 from planc_runtime.engine.frozen_loads.steering import BurstShape, FaultRule
-from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.plan.bytecode_facts import names_in, strings_in
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec

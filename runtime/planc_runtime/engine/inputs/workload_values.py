@@ -14,10 +14,10 @@ from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
 from planc_runtime.engine.loads.load_spec_builder import load_spec
-from planc_runtime.engine.loads.version_switches import is_at_least
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import World

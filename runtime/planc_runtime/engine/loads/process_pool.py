@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.loads.load_worker import LoadWorker
 from planc_runtime.engine.loads.recoveries import Recoveries
 from planc_runtime.engine.overload.detector import OverloadMonitor
@@ -41,6 +42,7 @@ class _WorkerResult:
     processes: UniqueCounter
     overloaded: list[tuple[float, float]]
     added: Counter[Added]
+    errors: ErrorSamples
     load: LoadStats | None = None
     error: tuple[type[PlancError], dict[str, Any]] | None = None
     """The type and attributes of an error, because not every exception survives pickling."""
@@ -162,6 +164,8 @@ async def _receive(
     oplog.unmerged.append(result.columns)
     overload.spans += result.overloaded
     worker.members[0].client.added.update(result.added)
+    if (errors := worker.members[0].client.errors) is not None:
+        errors.merge(result.errors)
     worker.values.merge(result.values)
     worker.processes.merge(result.processes)
     if result.error is not None:
@@ -177,9 +181,13 @@ async def _receive(
 
 async def _work(worker: LoadWorker, seconds: float | None, channel: Channel) -> None:
     history, overload = History(), OverloadMonitor(worker.context.now)
-    added = worker.members[0].client.added
+    client = worker.members[0].client
+    added, errors = client.added, client.errors or ErrorSamples()
     added.clear()  # The parent has the counts from before the fork.
-    result = _WorkerResult(history.columns, worker.values, worker.processes, overload.spans, added)
+    errors.clear()
+    result = _WorkerResult(
+        history.columns, worker.values, worker.processes, overload.spans, added, errors
+    )
     leaders: set[str] = set()
     replicas: set[str] = set()
     known = [

@@ -11,8 +11,10 @@ from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
+from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.call_results import quotes_in
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import (
@@ -52,6 +54,11 @@ class Sample:
     """The (cluster, role) pairs that the condition refers to."""
     doubt: str = ""
     """Why a `fails` that holds is no evidence of a rejection. Only expectations heed it."""
+    quotes: Sequence[Quote] = ()
+
+    @property
+    def examples(self) -> list[Exchange]:
+        return examples_of(self.quotes)
 
     @property
     def unseen(self) -> bool:
@@ -98,7 +105,8 @@ async def sample_condition(
     scope = replace(context.scope(), view=view, since=since, strict_types=True)
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
-    return _sample(condition, scope, view, observations)
+    sample = _sample(condition, scope, view, observations)
+    return replace(sample, quotes=quotes) if (quotes := quotes_in(condition, scope)) else sample
 
 
 def sample_without_requests(

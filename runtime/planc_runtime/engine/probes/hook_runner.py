@@ -6,6 +6,8 @@ import asyncio
 import contextlib
 from dataclasses import dataclass
 
+from planc_runtime.clients.exchange_text import step_exchange
+from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
@@ -78,8 +80,11 @@ class HookRunner:
                 with contextlib.ExitStack() as stack:
                     stack.callback(client.drop)
                     sent = build_request(request, scope)
-                    status = (await client.ask(sent, TIMEOUT, repeatable=False)).status
-                return 200 <= status < 300, f"got the status {status}"
+                    answer = await client.ask(sent, TIMEOUT, repeatable=False)
+                if 200 <= answer.status < 300:
+                    return True, f"got the status {answer.status}"
+                response = step_exchange(sent, node.name, fields_of(answer)).response
+                return False, f"got the status {response}"
         except TimeoutError:
             return False, f"did not end within {TIMEOUT:g} s"
         except NotSupported:

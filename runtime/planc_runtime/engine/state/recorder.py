@@ -104,6 +104,8 @@ class Recorder:
                 wanted=verdict.wanted,
                 evidence=list(verdict.evidence),
                 data=verdict.data,
+                examples=list(verdict.examples),
+                further=[at for at, e in enumerate(verdict.evidence) if e in verdict.further],
             )
         )
         self.emit(

@@ -37,6 +37,8 @@ class RunPhases:
     blocks: list[BlockRecord] = field(default_factory=list)
     workloads: list[Workload] = field(default_factory=list)
     marks: dict[str, float] = field(default_factory=dict)
+    ready_at: float = 0.0
+    """The time at which the clusters were ready and the body began."""
     load_since: float | None = None
     """The start of the load that is running now."""
     since: float = -math.inf

@@ -29,9 +29,11 @@ from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.actions import Action, Step
+from planc_runtime.plan.call_results import quotes_in
 from planc_runtime.plan.entities import (
     Client,
     Cluster,
@@ -231,12 +233,12 @@ class Interpreter:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
         node.
         """
+        scope = self._context.scope(self._context.rng("let", name))
+        quotes = quotes_in(value, scope)
         try:
-            return NamedValue(
-                value_of(value, self._context.scope(self._context.rng("let", name))), name
-            )
+            return NamedValue(value_of(value, scope), name, quotes=quotes)
         except Missing as missing:
-            raise StepFailed(f"{describe(value)} has no value: {missing}") from None
+            raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
 
     async def fetch(self, name: str, value: Any) -> Expr:
         try:

@@ -22,6 +22,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.exchange import Exchange, examples_in
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.value_formatting import show
@@ -39,6 +40,7 @@ class Failure:
     message: str
     """The expectation or step that failed."""
     evidence: list[str]
+    examples: list[Exchange]
 
 
 class Trials(AsyncIterator["Trial"]):
@@ -159,7 +161,8 @@ class Trials(AsyncIterator["Trial"]):
             evidence = [*simplest.evidence, *self._how_found()]
             data |= {"simplest": simplest.value, "first": self._failed[0].value}
         wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
-        verdict = Verdict(result, message, wanted, tuple(evidence), data)
+        examples = self._failed[-1].examples if self._failed else []
+        verdict = Verdict(result, message, wanted, tuple(evidence), data, examples=examples)
         self._recorder.record_expectation(self._location, f"for {self.name} in values", verdict)
         line = self._recorder.summary.expectations[-1]
         line.text = line.text.removesuffix("{").rstrip()
@@ -223,9 +226,11 @@ class Trial:
     ) -> Failure | None:
         failed = next((each for each in message if each.result is Result.FAILED), None)
         if failed is not None:
-            return Failure(self._value, failed.measured, [failed.text, *failed.evidence])
+            return Failure(
+                self._value, failed.measured, [failed.text, *failed.evidence], failed.examples
+            )
         if isinstance(error, StepFailed):
-            return Failure(self._value, error.message, [])
+            return Failure(self._value, error.message, [], examples_in(error))
         return None
 
 

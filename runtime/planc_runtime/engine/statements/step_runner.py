@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
@@ -116,14 +117,14 @@ class StepRunner:
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
         first, *rest = step.arguments
         if step.kind == "exec":
-            result = await self._executor.exec(first, step.options["on"], must=must)
-            return NamedValue(result, None, step.location)
+            result, quote = await self._executor.exec(first, step.options["on"], must=must)
+            return NamedValue(result, None, step.location, quotes=(quote,))
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
-            response = await self._executor.http(
+            response, quote = await self._executor.http(
                 first, rest[0], **{**options, **step.options}, must=must
             )
-            return NamedValue(response, None, step.location)
+            return NamedValue(response, None, step.location, quotes=(quote,))
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
         fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
@@ -134,11 +135,14 @@ class StepRunner:
             )
             acknowledge = partial(pending.discard, entry)
             return UnsentResult(None, None, step.location, fields, acknowledge=acknowledge)
+        quotes = (partial(exchange_of, reply),)
         if is_not_found(first, rest[0], reply):
             assume = partial(self._executor.assume_absent, first, rest[0], reply)
-            return AbsentResult(None, None, step.location, fields, assume=assume)
+            return AbsentResult(None, None, step.location, fields, assume=assume, quotes=quotes)
         is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
-        return (DataResult if is_data else CallResult)(reply.value, None, step.location, fields)
+        return (DataResult if is_data else CallResult)(
+            reply.value, None, step.location, fields, quotes=quotes
+        )
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))

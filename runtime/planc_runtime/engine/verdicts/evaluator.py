@@ -125,7 +125,7 @@ class ExpectationEvaluator:
             return unseen(found, wanted)
         if found.holds is None:
             first, *rest = evidence(found) or ["it could not be evaluated"]
-            return Verdict(Result.FAILED, first, wanted, rest)
+            return Verdict(Result.FAILED, first, wanted, rest, examples=found.examples)
         if found.holds and found.doubt:
             return not_rejected(found, wanted)
         if found.holds:
@@ -134,7 +134,7 @@ class ExpectationEvaluator:
                 passed, expectation, found.roles, self.context, self.observations
             )
         measured_text = "; ".join(found.seen) or "it does not hold"
-        return Verdict(Result.FAILED, measured_text, wanted)
+        return Verdict(Result.FAILED, measured_text, wanted, examples=found.examples)
 
 
 def needs_checker(thing: Any) -> bool:

@@ -10,7 +10,6 @@ from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.checkers.windowed_history import windowed
-from planc_runtime.engine.loads.version_switches import keeps_evidence
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -18,6 +17,7 @@ from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.state.version_switches import keeps_evidence
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst

@@ -11,8 +11,17 @@ from functools import partial
 from math import inf, isinf
 from typing import Any
 
-from planc_runtime.checkers.measures import Measurement, better_when, measure, of_metric, show
+from planc_runtime.checkers.measures import (
+    Measurement,
+    better_when,
+    counted,
+    measure,
+    of_metric,
+    sampled,
+    show,
+)
 from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_within
+from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -32,9 +41,11 @@ from planc_runtime.engine.verdicts.workload_timeline_and_history import (
     timeline_of,
 )
 from planc_runtime.history.history import History
+from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
+from planc_runtime.interfaces.exchange import EXAMPLES
 from planc_runtime.plan.expectations import (
     Measure,
     Near,
@@ -62,6 +73,7 @@ class MeasureChecks:
     gauges: ResourceGauges
     scraper: MetricsScraper
     overload_check: OverloadCheck
+    errors: ErrorSamples
 
     def take_measurement(
         self,
@@ -216,7 +228,18 @@ class MeasureChecks:
         verdict = _verdict(left, measurement, requirement, compare, limit.reason)
         if verdict.result is Result.PASSED and self._needs_outage(left, window, compare):
             verdict.data[CLAIMS_OUTAGE] = True
-        return verdict
+        return self._with_examples(verdict, left, window)
+
+    def _with_examples(self, verdict: Verdict, wanted: Measure, window: Window | None) -> Verdict:
+        """Quote the errors that the operations of a measure got."""
+        if verdict.result is Result.PASSED or wanted.target is not None or "shares" in verdict.data:
+            return verdict
+        timeline = self.phases.timeline()
+        of = None if wanted.of is None else str(value_of(wanted.of, self.context.scope()))
+        operations = counted(wanted.name, with_absences(self._of(wanted.on).operations), of)
+        chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or window or Window())
+        examples = self.errors.of_operations(chosen, timeline.healed)[:EXAMPLES]
+        return replace(verdict, examples=examples, further=frozenset(verdict.evidence[EXAMPLES:]))
 
     def _needs_outage(
         self, wanted: Measure, window: Window | None, compare: Callable[[Bounds], Result]
@@ -263,7 +286,8 @@ class MeasureChecks:
             f"within {show(share, 'ratio')} of {replace(target, unit=measurement.unit).text}"
         )
         compare = partial(decide_within, share=share, target=target.interval)
-        return _verdict(left, measurement, requirement, compare, target.reason)
+        verdict = _verdict(left, measurement, requirement, compare, target.reason)
+        return self._with_examples(verdict, left, window)
 
     def _of(self, workload: Any) -> History:
         history = self.phases.measured_history

@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.engine.loads.version_switches import seeks_conditions
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes

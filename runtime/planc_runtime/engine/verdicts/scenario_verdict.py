@@ -7,10 +7,10 @@ import re
 import traceback
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from math import inf
 from typing import Any
 
-from planc_runtime.checkers import log_exception_parser
-from planc_runtime.checkers.log_patterns import Log
+from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
@@ -46,6 +46,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.location import SourceLocation
@@ -216,6 +217,7 @@ def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> 
             data={"function": raised.reference} if raised else {},
             measured=error.message,
             evidence=[error.help] if error.help else [],
+            examples=examples_in(error),
         )
     )
 
@@ -317,15 +319,21 @@ class ScenarioOutcome:
             self._mention_logs(failed)
 
     def _mention_logs(self, failed: list[ExpectationSummary]) -> None:
-        """Add the nodes' exceptions, and their log lines about each violation."""
+        """Add the errors that the nodes logged, and their log lines about each violation."""
+        # Imported late, because a run that passes does not need it.
+        from planc_runtime.checkers.logged_errors import summarize_errors
+
         summary, folder = self.recorder.summary, self.config.folder
         times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
         logs = [
             Log(node.name, node.save_log(), times.get(node.log_path.name, LogSizes()))
             for node in self.topology.nodes()
         ]
-        lines = log_exception_parser.summarize_exceptions(logs, self.config.root)
-        summary.because = "\n".join([summary.because, *lines])
+        ready = self.phases.ready_at
+        since = min((each.record.start for each in self.faults.all), default=ready)
+        summary.logged = summarize_errors(
+            logs, self.config.root, ready=ready, since=since, healed=self._settled_at
+        )
         operations, faults = (
             self.oplog.history.operations,
             [each.record for each in self.faults.all],
@@ -334,6 +342,12 @@ class ScenarioOutcome:
             :_EXPLAINED
         ]:
             failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
+
+    @property
+    def _settled_at(self) -> float:
+        """The time after which an error has outlasted the faults."""
+        ends = (each.record.end or each.record.start for each in self.faults.all)
+        return max(ends, default=-inf) + WINDOW_MARGIN
 
     def _fail_unexpected_exits(self) -> None:
         """Add a failed expectation for each node that exited without a cause in the plan."""
@@ -398,6 +412,7 @@ class ScenarioOutcome:
 
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
         summary.remarks += self.recorder.notes.remarks
+        summary.errors = self.config.errors.ranked(self._settled_at)
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]
         summary.exits = [each.summary() for each in self.exits.all]

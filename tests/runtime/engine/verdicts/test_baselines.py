@@ -66,9 +66,10 @@ await s.expect(planc.not_slower_than_baseline(
 
 
 def test_stored_runs_are_used_without_a_fault_free_part(project: Any) -> None:
+    """With 400 operations, the confidence intervals of three runs together span about 10 %."""
     path = project.scenario(
         """
-        async with s.run(load, seconds=8.0) as run:
+        async with s.run(load, seconds=24.0) as run:
             run.always(True)
         await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), 0.1))
         """

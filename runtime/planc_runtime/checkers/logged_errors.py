@@ -1,0 +1,137 @@
+"""Selection of the error lines that nodes began to log at some time, grouped and counted.
+
+Logs have no common format, so the selection is a heuristic. It never affects a verdict.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from itertools import chain, pairwise
+from math import inf
+from pathlib import Path
+
+from planc_runtime.checkers.log_exception_parser import LoggedException, count_exceptions
+from planc_runtime.checkers.log_patterns import Line, Log, lines_of
+from planc_runtime.checkers.operation_formatting import list_some, plural
+from planc_runtime.plan.excerpts import WIDTH, excerpt, shape_of
+
+SHOWN = 3
+_MAX_KINDS = 2000
+_RESTARTS = 5
+"""A line of the start is new only if it is repeated more often than restarts would explain."""
+_SEVERE = re.compile(
+    r"(?i:error\b|exception\b|\b(?:err|fatal|panic|crit(?:ical)?|severe|emerg|fail(?:ed|ure|s)?"
+    r"|refused|denied|corrupt\w*|cannot|can't|could(?: not|n't)|unable|unavailable|deadlock"
+    r"|exhausted|exceeded|read-?only|timed out|broken pipe|reset by|no space|out of memory|oom)\b)"
+    r"|\bE(?:OF|CONN\w+|PIPE|TIMEDOUT|NO[A-Z]{3,})\b|^[EF]\d{4} |\"level\": ?[56]0"
+)
+_MILD = re.compile(
+    r"(?i:\b(?:warn(?:ing)?|lost|unexpected|invalid|bad|too many|retry(?:ing)?|reconnect\w*|waiting"
+    r"|died|killed|stuck|giving up|rejected|not connected)\b|timeout\b(?![=\"]))|^W\d{4} "
+)
+_NO_ERROR = re.compile(r"""(?i)\b(err|error|failed)"? ?[:=] ?(<nil>|nil|null|none|false|0\b|"")""")
+_CONTINUATION = re.compile(r"\s\s|\t|Traceback \(|During handling of|The above exception")
+_MESSAGE_FIELDS = ("msg", "message", "event", "err", "error", "exception", "reason", "detail")
+_LEADING_TIME = re.compile(r"^\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:[\d.,]+(Z|[+-][\d:]+)?\]?:? +")
+
+
+@dataclass(slots=True)
+class _Group:
+    text: str
+    is_mild: bool = False
+    first: float = inf
+    last: float = -inf
+    nodes: Counter[str] = field(default_factory=Counter)
+
+    def __str__(self) -> str:
+        count = self.nodes.total()
+        when = f" {'from' if count > 1 else 'at'} {self.first:.1f} s" if self.first < inf else ""
+        return f"{list_some(self.nodes)} logged {plural(count, 'time')}{when}: {excerpt(self.text)}"
+
+
+def summarize_errors(
+    logs: Sequence[Log], root: Path, *, ready: float, since: float, healed: float
+) -> list[str]:
+    """Describe the errors that began at `since`. Those that outlasted the faults lead.
+
+    An exception is listed even if it began earlier, because it names a line of code.
+    """
+    groups = _new_errors(logs, ready, since)
+    for raised, nodes in reversed(count_exceptions(logs, root, SHOWN)):
+        groups = _with_exception(groups, raised, nodes)
+    groups.sort(key=lambda e: (e.is_mild, e.last < healed, e.first == inf, -e.nodes.total()))
+    # One talkative service must not hide what the others said.
+    turns, ranks = Counter[frozenset[str]](), []
+    for place, each in enumerate(groups):
+        turns[nodes_of := frozenset(each.nodes)] += 1
+        ranks.append((each.is_mild, turns[nodes_of] >= SHOWN, place))
+    return [str(groups[place]) for *_, place in sorted(ranks)[:SHOWN]]
+
+
+def _with_exception(
+    groups: list[_Group], raised: LoggedException, nodes: Counter[str]
+) -> list[_Group]:
+    """Replace the last line of a traceback with the exception, which has its location."""
+    found, shape, others = _Group(str(raised), nodes=nodes), shape_of(raised.message), []
+    for each in groups:
+        if shape in shape_of(each.text):
+            found.first, found.last = min(found.first, each.first), max(found.last, each.last)
+        else:
+            others.append(each)
+    return [found, *others]
+
+
+def _new_errors(logs: Sequence[Log], ready: float, since: float) -> list[_Group]:
+    groups: dict[str, _Group] = {}
+    at_start, usual = Counter[str](), set()
+    for line, is_mild in _error_lines(logs):
+        shape = shape_of(line.text)
+        # A line has no time if it was written after the last poll.
+        moment = inf if line.moment is None else line.moment
+        if moment <= ready and len(at_start) < _MAX_KINDS:
+            at_start[shape] += 1
+        elif moment < since and len(usual) < _MAX_KINDS:
+            usual.add(shape)
+        elif moment >= since and (shape in groups or len(groups) < _MAX_KINDS):
+            group = groups.setdefault(shape, _Group(line.text, is_mild))
+            group.first, group.last = min(group.first, moment), max(group.last, moment)
+            group.nodes[line.node] += 1
+    return [
+        group
+        for shape, group in groups.items()
+        if shape not in usual and group.nodes.total() > _RESTARTS * at_start[shape]
+    ]
+
+
+def _error_lines(logs: Sequence[Log]) -> Iterator[tuple[Line, bool]]:
+    """Yield the lines that look like errors or warnings, and whether each is only a warning."""
+    for log in logs:
+        with suppress(OSError):
+            for line, following in pairwise(chain(lines_of(log), [Line("", 0, None, "")])):
+                if following.text.startswith("Traceback ("):
+                    continue  # It only announces the exception.
+                text = _LEADING_TIME.sub("", line.text)
+                if not _CONTINUATION.match(text) and (level := _level(text[: 4 * WIDTH])):
+                    yield replace(line, text=_without_metadata(text)), level is _MILD
+
+
+def _level(text: str) -> re.Pattern[str] | None:
+    text = _NO_ERROR.sub("", text)
+    return next((each for each in (_SEVERE, _MILD) if each.search(text)), None)
+
+
+def _without_metadata(text: str) -> str:
+    """Reduce a JSON line to its message and its error, which other fields would crowd out."""
+    with suppress(ValueError, RecursionError):
+        if text.startswith("{") and isinstance(fields := json.loads(text), dict):
+            values = (fields[name] for name in _MESSAGE_FIELDS if fields.get(name))
+            texts = (
+                each.get("message", each) if isinstance(each, dict) else each for each in values
+            )
+            return ": ".join(dict.fromkeys(map(str, texts))) or text
+    return text

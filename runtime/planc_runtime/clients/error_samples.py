@@ -1,0 +1,109 @@
+"""A bounded sample of the errors that clients got: the first of each kind, with a count."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable
+from dataclasses import dataclass, replace
+from functools import lru_cache
+
+from planc_runtime.clients.exchange_text import content_of, exchange_of
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import FLOW, kind_of
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.interfaces.reply_class import KEY_MISSING, SERVED, UNANSWERED, ReplyClass
+from planc_runtime.plan.excerpts import WIDTH, shape_of
+
+KINDS = 64
+_ROUTINE = SERVED | KEY_MISSING | UNANSWERED | {ReplyClass.ABORTED}
+_shape = lru_cache(maxsize=1024)(shape_of)
+
+
+@dataclass(slots=True)
+class ErrorKind:
+    client: str
+    operation: str
+    reply_class: ReplyClass
+    shape: Hashable
+    sample: Exchange
+    first: float
+    last: float
+    count: int = 1
+
+    def may_explain(self, failed: Operation) -> bool:
+        if failed.completed is None or failed.completed < self.first or failed.invoked > self.last:
+            return False
+        if kind_of(failed) == FLOW:
+            return failed.reply_class is self.reply_class or self.reply_class not in SERVED
+        return (failed.f, failed.reply_class) == (self.operation, self.reply_class)
+
+    def absorb(self, other: ErrorKind) -> None:
+        if other.first < self.first:
+            self.sample, self.first = other.sample, other.first
+        self.count, self.last = self.count + other.count, max(self.last, other.last)
+
+
+class ErrorSamples:
+    def __init__(self) -> None:
+        self._kinds: dict[Hashable, ErrorKind] = {}
+
+    def add(self, client: str, operation: str, reply: Reply, now: float) -> None:
+        found = reply.reply_class
+        # A healthy load gets many absent keys and conflicts, so their content is not compared.
+        content = "" if found in _ROUTINE else content_of(reply.fields) or reply.error or ""
+        shape = (found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
+        if (kind := self._kinds.get((client, operation, shape))) is None:
+            self._keep(ErrorKind(client, operation, found, shape, exchange_of(reply), now, now))
+        else:
+            kind.count, kind.last = kind.count + 1, now
+
+    def merge(self, other: ErrorSamples) -> None:
+        """Add the errors of another process."""
+        for kind in other._kinds.values():
+            self._keep(kind)
+
+    def clear(self) -> None:
+        self._kinds.clear()
+
+    def _keep(self, kind: ErrorKind) -> None:
+        kinds, key = self._kinds, (kind.client, kind.operation, kind.shape)
+        if key in kinds:
+            kinds[key].absorb(kind)
+            return
+        if len(kinds) >= KINDS:
+            # The most crowded class gives way, so that varied errors do not displace a rare one.
+            by_class: dict[ReplyClass, list[Hashable]] = {}
+            for name, each in kinds.items():
+                by_class.setdefault(each.reply_class, []).append(name)
+            del kinds[min(max(by_class.values(), key=len), key=lambda name: kinds[name].count)]
+        kinds[key] = kind
+
+    def of_operations(self, operations: Iterable[Operation], healed: float) -> list[Exchange]:
+        failed = [each for each in operations if not each.served]
+        return self.ranked(healed, lambda kind: any(map(kind.may_explain, failed)))
+
+    def ranked(
+        self, healed: float, concerns: Callable[[ErrorKind], bool] = lambda kind: True
+    ) -> list[Exchange]:
+        """Return each distinct error. Those that the service explained and that lasted lead."""
+        distinct: dict[Hashable, ErrorKind] = {}
+        for kind in filter(concerns, self._kinds.values()):
+            if kind.shape in distinct:
+                distinct[kind.shape].absorb(kind)
+            else:
+                distinct[kind.shape] = replace(kind)
+
+        def rank(kind: ErrorKind) -> tuple[bool, bool, bool, int]:
+            is_routine = kind.reply_class in _ROUTINE
+            return is_routine, kind.reply_class not in UNANSWERED, kind.last < healed, -kind.count
+
+        return [
+            replace(
+                each.sample,
+                count=each.count,
+                first=each.first,
+                last=each.last,
+                is_routine=each.reply_class in _ROUTINE,
+            )
+            for each in sorted(distinct.values(), key=rank)
+        ]

@@ -1,0 +1,47 @@
+"""A request and the start of its response, as a failure quotes them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+from planc_runtime.errors import StepFailed
+
+EXAMPLES = 2
+"""The number of examples that a failure prints."""
+
+
+@dataclass(frozen=True, slots=True)
+class Exchange:
+    """It explains a verdict, and never decides one."""
+
+    request: str
+    response: str
+    node: str = ""
+    count: int = 1
+    """The number of responses of this kind. The request and the node are those of the first."""
+    first: float | None = None
+    """The time of the first response. It is None for a step."""
+    last: float | None = None
+    is_routine: bool = False
+    """True if no response arrived, or if a healthy application says no in this way."""
+
+
+Quote = Callable[[], Exchange]
+"""Formats an exchange on demand, because few are ever shown."""
+
+
+def examples_of(quotes: Iterable[Quote]) -> list[Exchange]:
+    return list(dict.fromkeys(quote() for quote in quotes))[:EXAMPLES]
+
+
+class RequestFailed(StepFailed):
+    """A step failed, and these exchanges show why."""
+
+    def __init__(self, message: str, *quotes: Quote, help: str = "") -> None:
+        super().__init__(message, help=help)
+        self.quotes = quotes
+
+
+def examples_in(error: BaseException | None) -> list[Exchange]:
+    return examples_of(error.quotes) if isinstance(error, RequestFailed) else []

@@ -1,0 +1,46 @@
+"""One-line excerpts of requests, responses and log lines, without credentials."""
+
+from __future__ import annotations
+
+import re
+
+from planc_runtime.interfaces.text_conversion import printable
+from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.results.redaction import Redactor
+
+WIDTH = 240
+EXAMINED = 8192
+"""The number of characters at the start of a text from which an excerpt is taken."""
+_CREDENTIAL = re.compile(
+    r"""(?ix)
+    (?P<name> (?:pass(?:word|wd|phrase)|secret|token|jwt|(?:api|access|private)[_-]?key
+                |authorization|cookie|session[_-]?id)
+              \\?["']? \s?[:=]\s? \[?\\?["']? (?:(?:bearer|basic|token)\s)?
+            | \bbearer\s | --password\s | ://[^/:@\s]{0,64}:(?=[^@/\s]{1,256}@) )
+    (?P<value> (?<=")[^"\s]++(?=") | [^\s"'&,;@}\]]+ )"""
+)
+_PROSE_OR_NUMBER = re.compile(r"[A-Za-z][a-z]{0,14}[.:]?|\d+")
+"""What follows such a name in "invalid token: expired", or as a fencing token."""
+_WORD_WITH_DIGIT = re.compile(r"(?<![\w-])[A-Za-z_-]*+\d[\w-]*+")
+
+
+def excerpt(text: str, *, is_request: bool = False) -> str:
+    """Return the start of a text. Secrets are masked first, since a cut would disguise them."""
+
+    def masked(match: re.Match[str]) -> str:
+        name, value = match["name"], match["value"]
+        is_count = value.isdecimal() and "token" in name.lower()
+        is_prose = not is_request and "//" not in name and _PROSE_OR_NUMBER.fullmatch(value)
+        return match[0] if is_count or is_prose else f"{name}***"
+
+    start = Redactor(secret_values()).data(_cut(text, EXAMINED))
+    return printable(_cut(_CREDENTIAL.sub(masked, " ".join(start.split())), WIDTH))
+
+
+def shape_of(text: str) -> str:
+    """Return what stays the same when a message is repeated with other ids, keys and times."""
+    return _WORD_WITH_DIGIT.sub("0", text[: 2 * WIDTH])[: WIDTH * 2 // 3]
+
+
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else f"{text[:width]}…"
