@@ -16,6 +16,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_FINAL_READS_OF_EACH_NODE,
 )
 from planc_vocabulary.scenario_facts import Facts, Feature
+from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 
@@ -34,6 +35,7 @@ class Added(StrEnum):
     INITIAL_READ = "initial read"
     LOGIN = "login"
     RESENT = "resent request"
+    DISCARDED = "discarded operation"
     READY_PROBE = "ready probe"
     STATUS_PROBE = "status probe"
     SCRAPE = "metrics scrape"
@@ -135,6 +137,12 @@ ADDITIONS = (
         Added.RESENT,
         "a request is sent again if a node redirects it or rejects its session",
         lambda _, s: bool(s.verbs),
+    ),
+    Addition(
+        Added.DISCARDED,
+        "with stress, the load of a run that is repeated, because the service turned its clumps "
+        "away or had kept the data of the stress run",
+        lambda f, _: Run.STRESS in runs_for(f, stress=True),
     ),
     Addition(
         Added.READY_PROBE,

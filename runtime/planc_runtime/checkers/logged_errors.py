@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from enum import IntEnum
 from itertools import chain, pairwise
 from math import inf
 from pathlib import Path
@@ -31,19 +32,30 @@ _SEVERE = re.compile(
     r"|\bE(?:OF|CONN\w+|PIPE|TIMEDOUT|NO[A-Z]{3,})\b|^[EF]\d{4} |\"level\": ?[56]0"
 )
 _MILD = re.compile(
-    r"(?i:\b(?:warn(?:ing)?|lost|unexpected|invalid|bad|too many|retry(?:ing)?|reconnect\w*|waiting"
-    r"|died|killed|stuck|giving up|rejected|not connected)\b|timeout\b(?![=\"]))|^W\d{4} "
+    r"(?i:\b(?:lost|unexpected|invalid|bad|too many|retry(?:ing)?|reconnect\w*"
+    r"|died|killed|stuck|giving up|rejected|not connected)\b|timeout\b(?![=\"]))"
 )
+_WARNING = re.compile(r"(?i:\bwarn(?:ing)?\b)|^W\d{4} ")
+_ROUTINE = re.compile(r"(?i:\b(?:info|debug|notice)\b)|\bLOG:|^I\d{4} |^\* | HTTP/\d")
 _NO_ERROR = re.compile(r"""(?i)\b(err|error|failed)"? ?[:=] ?(<nil>|nil|null|none|false|0\b|"")""")
 _CONTINUATION = re.compile(r"\s\s|\t|Traceback \(|During handling of|The above exception")
 _MESSAGE_FIELDS = ("msg", "message", "event", "err", "error", "exception", "reason", "detail")
-_LEADING_TIME = re.compile(r"^\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:[\d.,]+(Z|[+-][\d:]+)?\]?:? +")
+_LEADING_TIME = re.compile(
+    r"^(\[)?(\d{4}[-/]\d\d[-/]\d\d|\d+:[A-Z] \d\d \w{3} \d{4})[T ]\d\d:\d\d:[\d.,]+"
+    r"(Z|[+-][\d:]+| UTC)?(?(1)\]):? +"
+)
+
+
+class _Level(IntEnum):
+    ERROR = 0
+    WARNING = 1
+    UNMARKED = 2
 
 
 @dataclass(slots=True)
 class _Group:
     text: str
-    is_mild: bool = False
+    level: _Level = _Level.ERROR
     first: float = inf
     last: float = -inf
     nodes: Counter[str] = field(default_factory=Counter)
@@ -55,21 +67,35 @@ class _Group:
 
 
 def summarize_errors(
-    logs: Sequence[Log], root: Path, *, ready: float, since: float, healed: float
+    logs: Sequence[Log],
+    root: Path,
+    *,
+    ready: float,
+    since: float,
+    healed: float,
+    any_line: bool = False,
 ) -> list[str]:
     """Describe the errors that began at `since`. Those that outlasted the faults lead.
 
-    An exception is listed even if it began earlier, because it names a line of code.
+    An exception is listed even if it began earlier, because it names a line of code. With
+    `any_line`, a new line without a level counts too, if it is repeated after the faults.
     """
-    groups = _new_errors(logs, ready, since)
+    groups = [
+        each
+        for each in _new_errors(_error_lines(logs, any_line), ready, since)
+        if each.level is not _Level.UNMARKED
+        or (each.last >= healed and max(each.nodes.values()) > _RESTARTS)
+    ]
     for raised, nodes in reversed(count_exceptions(logs, root, SHOWN)):
         groups = _with_exception(groups, raised, nodes)
-    groups.sort(key=lambda e: (e.is_mild, e.last < healed, e.first == inf, -e.nodes.total()))
+    if any(each.level is _Level.ERROR and each.last >= healed for each in groups):
+        groups = [each for each in groups if each.level is _Level.ERROR]
+    groups.sort(key=lambda e: (e.last < healed, e.level, e.first == inf, -e.nodes.total()))
     # One talkative service must not hide what the others said.
     turns, ranks = Counter[frozenset[str]](), []
     for place, each in enumerate(groups):
         turns[nodes_of := frozenset(each.nodes)] += 1
-        ranks.append((each.is_mild, turns[nodes_of] >= SHOWN, place))
+        ranks.append((turns[nodes_of] >= (SHOWN if each.level is _Level.ERROR else 2), place))
     return [str(groups[place]) for *_, place in sorted(ranks)[:SHOWN]]
 
 
@@ -86,10 +112,10 @@ def _with_exception(
     return [found, *others]
 
 
-def _new_errors(logs: Sequence[Log], ready: float, since: float) -> list[_Group]:
+def _new_errors(lines: Iterator[tuple[Line, _Level]], ready: float, since: float) -> list[_Group]:
     groups: dict[str, _Group] = {}
     at_start, usual = Counter[str](), set()
-    for line, is_mild in _error_lines(logs):
+    for line, level in lines:
         shape = shape_of(line.text)
         # A line has no time if it was written after the last poll.
         moment = inf if line.moment is None else line.moment
@@ -97,8 +123,8 @@ def _new_errors(logs: Sequence[Log], ready: float, since: float) -> list[_Group]
             at_start[shape] += 1
         elif moment < since and len(usual) < _MAX_KINDS:
             usual.add(shape)
-        elif moment >= since and (shape in groups or len(groups) < _MAX_KINDS):
-            group = groups.setdefault(shape, _Group(line.text, is_mild))
+        elif moment >= since and (shape in groups or len(groups) < _MAX_KINDS / (1 + level)):
+            group = groups.setdefault(shape, _Group(line.text, level))
             group.first, group.last = min(group.first, moment), max(group.last, moment)
             group.nodes[line.node] += 1
     return [
@@ -108,21 +134,29 @@ def _new_errors(logs: Sequence[Log], ready: float, since: float) -> list[_Group]
     ]
 
 
-def _error_lines(logs: Sequence[Log]) -> Iterator[tuple[Line, bool]]:
-    """Yield the lines that look like errors or warnings, and whether each is only a warning."""
+def _error_lines(logs: Sequence[Log], any_line: bool) -> Iterator[tuple[Line, _Level]]:
     for log in logs:
         with suppress(OSError):
             for line, following in pairwise(chain(lines_of(log), [Line("", 0, None, "")])):
                 if following.text.startswith("Traceback ("):
                     continue  # It only announces the exception.
                 text = _LEADING_TIME.sub("", line.text)
-                if not _CONTINUATION.match(text) and (level := _level(text[: 4 * WIDTH])):
-                    yield replace(line, text=_without_metadata(text)), level is _MILD
+                level = _level(text[: 4 * WIDTH])
+                if level is not None and (any_line or level is not _Level.UNMARKED):
+                    yield replace(line, text=_without_metadata(text)), level
 
 
-def _level(text: str) -> re.Pattern[str] | None:
+def _level(text: str) -> _Level | None:
+    if not text or _CONTINUATION.match(text):
+        return None
     text = _NO_ERROR.sub("", text)
-    return next((each for each in (_SEVERE, _MILD) if each.search(text)), None)
+    severe, mild, routine = (each.search(text) for each in (_SEVERE, _MILD, _ROUTINE))
+    stated = _WARNING.search(text) or routine
+    if severe:
+        return _Level.WARNING if stated and stated.start() < severe.start() else _Level.ERROR
+    if routine and stated is routine:
+        return None
+    return _Level.WARNING if mild or stated else _Level.UNMARKED
 
 
 def _without_metadata(text: str) -> str:

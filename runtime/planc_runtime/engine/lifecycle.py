@@ -118,7 +118,7 @@ class Lifecycle:
         check_plant(self.config)
         await self.mocks.open()
         await self.interpreter.launch(parameters)
-        self.monitors.start()
+        self.monitors.start(self.topology.nodes())
 
     async def _drive(self, parameters: Mapping[str, Any]) -> None:
         """Execute the scenario body, and cancel it when its timeout expires."""

@@ -30,6 +30,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.additions import Added
 from planc_vocabulary.controls.argument_parser import parse_control
 from planc_vocabulary.controls.conditions import OVERLAP
 from planc_vocabulary.result_kinds import ResultKind
@@ -72,8 +73,9 @@ def run_scenario(
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
     if has_leftovers and second.summary.verdict is not ScenarioVerdict.PASSED:
         set_aside(folder, _DISCARDED, alias_of(folder, options), keeping=Run.STRESS)
+        discarded = second.summary
         second = run_once(replace(config, fresh_keys=True), parameters, new_summary())
-        second.summary.remarks.insert(0, _LEFTOVERS)
+        _supersede(discarded, second.summary, _LEFTOVERS)
     summary = join(first, second)
     if summary.run is Run.STRESS:
         bring_forward(folder, Run.STRESS, Run.DECLARED)
@@ -108,12 +110,18 @@ def _repeat_with_pairs(
         f"the stress run was repeated with pairs, because the service turned away "
         f"{first.notes.turned_away:,} requests of larger clumps, and that run ended with: {because}"
     )
-    second.summary.added = Counter(second.summary.added) + Counter(first.summary.added)
-    second.summary.wall += first.summary.wall
-    second.summary.remarks.insert(0, remark)
+    _supersede(first.summary, second.summary, remark)
     second.notes.remarks.insert(0, remark)
     second.notes.is_partial = True
     return second
+
+
+def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str) -> None:
+    """Account for a run that was repeated, because the system has received its requests."""
+    load = Counter({Added.DISCARDED: sum(each.operations for each in discarded.workloads)})
+    summary.added = Counter(summary.added) + Counter(discarded.added) + load
+    summary.wall += discarded.wall
+    summary.remarks.insert(0, remark)
 
 
 def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Options) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -95,6 +96,11 @@ def _is_only_repeated(because: str, failure: ExpectationSummary) -> bool:
     return bool(measured) and because.startswith(starts)
 
 
+def _compact(text: str) -> str:
+    """Remove what differs between the plan's spelling of a condition and the runtime's."""
+    return re.sub(r'[ "]|\.0+\b', "", text)
+
+
 def _notes(summary: ScenarioSummary, context: str) -> Iterator[str]:
     yield context
     for fault in summary.faults:
@@ -139,10 +145,12 @@ class _Account:
         self.add("", f"{failure.line}{self._separator}{failure.text}{result}{run}{count}")
         for measured in list(dict.fromkeys(e.measured for e in (failure, *others)))[:EXAMPLES]:
             self._field("measured", measured)
-        if failure.wanted.replace(" ", "") not in failure.text.replace(" ", ""):
+        is_stated = _compact(failure.wanted) in _compact(failure.text)
+        if not is_stated and failure.kind is not ResultKind.MISSED_DEADLINE:
             self._field("wanted", failure.wanted)
 
     def causes(self, logged: Sequence[str], examples: Sequence[Exchange]) -> None:
+        measured = [row.text for row in self.rows[-2:] if row.label]
         for line in logged:
             if not self._has(line.partition(": ")[2]):
                 self._field("log", line)
@@ -150,11 +158,15 @@ class _Account:
             of_load = each.first is not None
             key = (each.response,) if of_load else (each.response, each.request, each.node)
             if key not in self._exchanges:
-                self._exchanges.add(key)
+                self._exchanges |= {key, (each.response, each.request, each.node)}
                 request, response = exchange_rows(each)
                 # The error of a Redis or SQL call, or a timeout, is already its whole response.
                 words = each.response.split(" ", 2)[-1]
-                is_said = not of_load and words in self.rows[-1].text and len(words) > _MIN_REPEAT
+                is_said = (
+                    not of_load
+                    and len(words) > _MIN_REPEAT
+                    and any(words in text for text in measured)
+                )
                 if each.request:
                     self._field(*request)
                 if not is_said:
@@ -164,9 +176,11 @@ class _Account:
         further = set(failure.further)
         lines = [line for at, line in enumerate(failure.evidence) if at not in further]
         lines = lines if len(lines) <= EVIDENCE_LINES + 1 else lines[:EVIDENCE_LINES]
+        new = [line for line in lines if not failure.measured.endswith(line.strip())]
         # A counterexample stays whole, unless all of it has been shown.
-        if not all(map(self._has, lines)):
-            self.rows += [Row("    ", e) for e in lines if not failure.measured.endswith(e)]
+        if new and all(self._has(line) or line.endswith(":") for line in new):
+            return
+        self.rows += [Row("    ", line) for line in new]
         if omitted := len(failure.evidence) - len(lines):
             more = "1 more line is" if omitted == 1 else f"{omitted:,} more lines are"
             self.add("    ", f"... {more} in the report")

@@ -92,7 +92,7 @@ def test_a_reason_is_printed_once(console: Console, tmp_path: Path) -> None:
     summary(expectations=[expectation]).write(folder)
     verdicts.show_failures(console, [failed], tmp_path)
     assert printed(console).count("it was y") == 1
-    assert "failed: node n1 died" in printed(console)
+    assert "note: node n1 died" in printed(console)
 
 
 def test_text_of_a_plan_is_never_markup(console: Console) -> None:
@@ -128,12 +128,23 @@ def test_a_failure_shows_line_measured_wanted_evidence_and_replay(
         "failed: not linearizable",
         "first.plan:34  expect history is linearizable",
         "measured: 4 operations have no order",
-        "wanted:   linearizable",
+        "operation 0",
     ]
     assert "... 8 more lines are in the report" in lines
     assert "first.plan:40  expect recovery < 3s  (not reached)" in lines
     assert lines[-1] == f"replay: {failed.replay}"
     assert "first.plan:30" not in printed(console)
+
+
+def test_repeated_runs_print_one_failure_with_its_seeds(console: Console) -> None:
+    runs = [outcome("failed", seed, because=f"{seed} writes lost") for seed in (9, 3, 4, 5, 7)]
+    runs += [outcome(seed=6), outcome("error", 1, because="no start")]
+    verdicts.show_failures(console, runs, Path("none"))
+    assert printed(console).splitlines()[2:-1] == [
+        "  failed: 3 writes lost",
+        "  failed with seeds 3 to 5, 7, 9",
+        "  error with seed 1: no start",
+    ]
 
 
 def test_flake_rates_have_an_interval(console: Console) -> None:

@@ -7,11 +7,11 @@ from planc_runtime.checkers.logged_errors import summarize_errors
 from planc_runtime.history.log_timestamps import LogSizes
 
 
-def quoted(folder, **logs):
+def quoted(folder, any_line=False, **logs):
     for node, text in logs.items():
         (folder / node).write_text(text)
     found = [Log(node, folder / node, LogSizes()) for node in logs]
-    return summarize_errors(found, folder, ready=0, since=1, healed=2)
+    return summarize_errors(found, folder, ready=0, since=1, healed=2, any_line=any_line)
 
 
 @pytest.mark.parametrize(
@@ -36,3 +36,9 @@ def test_a_talkative_node_leaves_room_for_another(tmp_path):
     noise = "".join(f"error in {part}\n" * 9 for part in "abcde")
     lines = quoted(tmp_path, api=noise, db="FATAL the disk is full\n")
     assert lines[2:] == ["db logged 1 time: FATAL the disk is full"]
+
+
+def test_a_repeated_line_without_a_level_counts_only_if_clients_got_errors(tmp_path):
+    text = "a query is already running\nINFO served\n" * 9 + "listening\n"
+    assert quoted(tmp_path, n1=text) == []
+    assert quoted(tmp_path, True, n1=text) == ["n1 logged 9 times: a query is already running"]

@@ -49,7 +49,10 @@ class Monitors:
             self._line_times = LogTimestamps(self._config.folder / LINE_TIMES, self._world.now)
             self._world.on_output = self._line_times.grew
 
-    def start(self) -> None:
+    def start(self, nodes: Iterable[ClusterNode]) -> None:
+        for node in nodes if self._line_times is None else ():
+            # The next poll would date the output of the start after the first step.
+            self._log_timestamps.record_size(node)
         self._gauges.begin()
         if self._world.real_time:
             # Virtual time stops while planc works, so only real time can be overloaded.

@@ -239,7 +239,8 @@ class MeasureChecks:
         operations = counted(wanted.name, with_absences(self._of(wanted.on).operations), of)
         chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or window or Window())
         examples = self.errors.of_operations(chosen, timeline.healed)[:EXAMPLES]
-        return replace(verdict, examples=examples, further=frozenset(verdict.evidence[EXAMPLES:]))
+        further = frozenset(verdict.evidence[1 if examples else EXAMPLES :])
+        return replace(verdict, examples=examples, further=further)
 
     def _needs_outage(
         self, wanted: Measure, window: Window | None, compare: Callable[[Bounds], Result]

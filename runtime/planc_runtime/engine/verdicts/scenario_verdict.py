@@ -331,8 +331,15 @@ class ScenarioOutcome:
         ]
         ready = self.phases.ready_at
         since = min((each.record.start for each in self.faults.all), default=ready)
+        errors = self.config.errors.ranked(self._settled_at)
+        got_errors = any(e.examples for e in failed) or not all(e.is_routine for e in errors)
         summary.logged = summarize_errors(
-            logs, self.config.root, ready=ready, since=since, healed=self._settled_at
+            logs,
+            self.config.root,
+            ready=round(ready, 6),
+            since=since,
+            healed=self._settled_at,
+            any_line=got_errors and bool(self.faults.all),
         )
         operations, faults = (
             self.oplog.history.operations,

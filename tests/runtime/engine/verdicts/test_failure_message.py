@@ -37,7 +37,7 @@ def summary(verdict: str, because: str, **fields: object) -> ScenarioSummary:
 
 def expectation(result: Result, line: str = "tiny.plan:12") -> ExpectationSummary:
     return ExpectationSummary(
-        line=line, text="expect a", result=result, measured="b", wanted="c", evidence=["d\ne"]
+        line=line, text="expect a", result=result, measured="b", wanted="z", evidence=["d\ne"]
     )
 
 
@@ -57,19 +57,15 @@ def test_the_full_message_of_a_failed_expectation() -> None:
     assert text.splitlines() == [
         "tiny.plan:12: expect a",
         "    measured: b",
-        "    wanted:   c",
-        "    evidence:",
-        "        d",
-        "        e",
+        "    wanted:   z",
+        "    d",
+        "    e",
         "tiny.plan:11: expect a [inconclusive]",
         "    measured: b",
-        "    wanted:   c",
-        "    evidence:",
-        "        d",
-        "        e",
-        "node n1 ended by itself",
-        "not reached: tiny.plan:20: mark",
-        "fault skipped: tiny.plan:13: f: ",
+        "    wanted:   z",
+        "note: node n1 ended by itself",
+        "note: fault skipped: tiny.plan:13: f: ",
+        "tiny.plan:20: mark  (not reached)",
         "",
         "scenario: it (tiny.plan:10)",
         "seed 7 on sim; replay with:",
@@ -80,7 +76,7 @@ def test_the_full_message_of_a_failed_expectation() -> None:
 @pytest.mark.parametrize("verdict", ["error", "inconclusive", "failed", "interrupted"])
 def test_without_an_expectation_the_scenarios_own_line_is_first(verdict: str) -> None:
     found = summary(verdict, "node n1 was not ready within 5 s\nits log is here")
-    assert render(found).startswith("tiny.plan:10: node n1 was not ready within 5 s\nits log")
+    assert render(found).startswith("tiny.plan:10: node n1 was not ready within 5 s\n  its log")
     assert headline(found).startswith("tiny.plan:10: node n1")
     doubt = summary(verdict, "tiny.plan:13: `f` was skipped: nobody")
     assert render(doubt).startswith("tiny.plan:13: `f` was skipped: nobody\n")
