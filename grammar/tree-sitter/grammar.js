@@ -621,6 +621,7 @@ module.exports = grammar({
       $.ids_only,
       $.ids_skip,
       $.setting_mortal,
+      $.setting_xfail,
       $.cases,
       $.cluster,
       $.allow,
@@ -634,6 +635,8 @@ module.exports = grammar({
     ids_only: $ => seq('only', 'on', $.ids),
 
     ids_skip: $ => seq('skip', 'on', $.ids, optional($.text)),
+
+    setting_xfail: $ => seq('xfail', $.text),
 
     cases: $ => seq('cases', $.case_columns, repeat($.case_row)),
 

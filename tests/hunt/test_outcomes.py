@@ -210,6 +210,15 @@ def test_a_finding_does_not_mask_a_bug_that_needs_other_faults() -> None:
     again = hunt(lambda e: failed() if kinds(e) & {"crash", "pause", "slow"} else PASSED, 12)
     assert (again.findings, len(again.known_findings), len(saved())) == ([], 2, 2)
 
+    for path, status in zip(map(Path, again.known_findings), (1, 3), strict=True):
+        path.write_text(re.sub(r"(?m)^scenario .*", '\\g<0>\n  xfail "BUG-7"', path.read_text()))
+        assert (
+            exit_status(
+                hunt(lambda e: failed() if kinds(e) & {"crash", "pause", "slow"} else PASSED, 12)
+            )
+            == status
+        )
+
 
 def test_a_finding_does_not_mask_another_symptom_and_first_stops_at_it() -> None:
     def rule(trial: Trial) -> TrialResult:

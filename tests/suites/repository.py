@@ -40,11 +40,12 @@ REPORTS = {".": "reports", NESTED: "out/results"}
 _SLOW_PLUGINS = "-p no:pytest-lsp -p no:anyio -p no:hypothesispytest"
 
 
-def plan_text(value: int, comments: int = 0) -> str:
+def plan_text(value: int, comments: int = 0, tags: str = "") -> str:
     """Return a plan that passes if its library has this value. Its check is in line 5."""
+    setting = f"  tags {tags}\n" if tags else ""
     return "# A comment.\n" * comments + (
         'plan "The value is known"\nuse "lib/values.plan"\n\n'
-        f'scenario "it is known" {{\n  expect wanted == {value}\n}}\n'
+        f'scenario "it is known" {{\n  expect wanted == {value}\n{setting}}}\n'
     )
 
 
@@ -103,5 +104,14 @@ def outcomes(junit: Path) -> list[tuple[str, bool]]:
             f"{case.get('classname')}::{case.get('name')}",
             not any(each.tag in ("failure", "error", "skipped") for each in case),
         )
+        for case in ElementTree.parse(junit).iter("testcase")
+    )
+
+
+def junit_results(junit: Path) -> list[tuple[str, str]]:
+    """Return the name of each test case, with "passed", "failure", "error" or "skipped"."""
+    kinds = ("failure", "error", "skipped")
+    return sorted(
+        (case.attrib["name"], next((each.tag for each in case if each.tag in kinds), "passed"))
         for case in ElementTree.parse(junit).iter("testcase")
     )

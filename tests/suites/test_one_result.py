@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 from tests.suites.pytest_events import CONFTEST, JUNIT, VERDICTS
-from tests.suites.repository import Repository, plan_text
+from tests.suites.repository import Repository, junit_results, plan_text
 
 pytestmark = pytest.mark.process
 
@@ -33,11 +33,8 @@ def check(
     expected = sorted((f"s{n}", row[2]) for n, row in enumerate(rows))
     assert done.returncode == status, done.stdout
     assert stored(repository) == expected, done.stdout
-    cases = ElementTree.parse(repository.root / "reports/up/junit.xml").iter("testcase")
-    assert sorted(
-        (case.get("name"), next((e.tag for e in case if e.tag in JUNIT.values()), "passed"))
-        for case in cases
-    ) == [(title, JUNIT[verdict]) for title, verdict in expected]
+    cases = junit_results(repository.root / "reports/up/junit.xml")
+    assert cases == [(title, JUNIT[verdict]) for title, verdict in expected]
     if command.startswith("planc"):
         table = re.findall(r"^(\w+) +[\d.]+ s +up +(s\d+)", done.stdout, re.MULTILINE)
         assert sorted(row[::-1] for row in table) == [e for e in expected if e[1] != "did not run"]
@@ -71,7 +68,7 @@ def test_events_in_one_test(repository: Repository, command: str) -> None:
         (RUN, "sigkill", "pytest was killed by SIGKILL"),
         (RUN, "death", "pytest ended abruptly (exit status 0)"),
         (PYTEST, "exit", "before all selected scenarios had run"),
-        (RUN, "sigint", "the run was interrupted"),
+        nightly(RUN, "sigint", "the run was interrupted"),
         nightly(RUN, "exit", "`pytest.exit` ended the run: the reason"),
         nightly(PYTEST, "sigint", "KeyboardInterrupt"),
         nightly(f"{RUN} -- -n1", "sigint", "the run was interrupted"),

@@ -1,17 +1,21 @@
-"""Random sequences of edits and commands, compared with a model of the tests and their reports."""
+"""Random sequences of edits, commands and pytest's events, compared with a model of the reports."""
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
 
 import pytest
+from tests.suites.pytest_events import CONFTEST, JUNIT, VERDICTS, fails_the_run
 from tests.suites.repository import (
+    FILES,
     NESTED,
     REPORTS,
     UNIT_TESTS,
     Repository,
+    junit_results,
     library_text,
     outcomes,
     plan_text,
@@ -32,21 +36,28 @@ class Project:
     """The value that each plan expects, and the number of comments at its top."""
     library: int = 1
     modules: set[str] = field(default_factory=set)
-    reported: dict[str, bool] = field(default_factory=dict)
-    """Whether each plan passed when it last ran."""
+    events: dict[str, str] = field(default_factory=dict)
+    """The tags that make pytest do something to the scenario of each plan."""
+    reported: dict[str, str] = field(default_factory=dict)
+    """The verdict of each plan when it last ran."""
 
-    def passes(self, name: str) -> bool:
+    def holds(self, name: str) -> bool:
         return self.plans[name][0] == self.library
+
+    def verdict(self, name: str) -> str:
+        return VERDICTS[self.events.get(name, "nothing")][not self.holds(name)]
 
     def edit(self, random: Random) -> str:
         name, unused = random.choice(sorted(self.plans)), sorted({*NAMES} - {*self.plans})
         value, comments = self.plans[name]
-        kinds = ["value", "comment", "library"] + ["add", "rename"] * bool(unused)
+        kinds = ["value", "comment", "library", "event", "event"] + ["add", "rename"] * bool(unused)
         match kind := random.choice(kinds + ["delete"] * (len(self.plans) > 1)):
             case "value":
                 self.plans[name] = (3 - value, comments)
             case "comment":
                 self.plans[name] = (value, comments + 1)
+            case "event":
+                self.events[name] = random.choice(sorted(VERDICTS))
             case "library":
                 self.library = 3 - self.library
             case "add" | "rename":
@@ -59,22 +70,23 @@ class Project:
         plans = f"{self.folder}/plans"
         for name in NAMES:
             (repository.root / plans / f"{name}.plan").unlink(missing_ok=True)
-        repository.write({f"{plans}/{n}.plan": plan_text(*p) for n, p in self.plans.items()})
+        for name, plan in self.plans.items():
+            repository.write({f"{plans}/{name}.plan": plan_text(*plan, self.events.get(name, ""))})
         repository.write({f"{plans}/lib/values.plan": library_text(self.library)})
 
-    def tests(self, folders: set[str]) -> list[tuple[str, bool]]:
+    def tests(self, folders: set[str]) -> list[tuple[str, str]]:
         """Return the tests that pytest must run in these folders, and record their reports."""
         prefix = "" if self.folder == "." else self.folder.replace("/", ".") + "."
         modules = self.modules if "generated" in folders else set()
         found = [
-            (f"{prefix}generated.test_{name}::orphaned_module", False)
+            (f"{prefix}generated.test_{name}::orphaned_module", "failed")
             for name in modules - {*self.plans}
         ]
         for name in self.plans:
             if name in modules or "plans" in folders:
                 file = f"generated.test_{name}" if name in modules else f"plans.{name}.plan"
-                found.append((f"{prefix}{file}::test_it_is_known", self.passes(name)))
-                self.reported[name] = self.passes(name)
+                found.append((f"{prefix}{file}::test_it_is_known", self.verdict(name)))
+                self.reported[name] = self.verdict(name)
         return found
 
 
@@ -85,31 +97,37 @@ def run_pytest(repository: Repository, projects: list[Project], random: Random) 
     place = random.choice(["all", "all", "nested", "plans", *["generated"] * bool(project.modules)])
     if place == "all":
         expected = [test for each in projects for test in each.tests({"plans", "generated"})]
-        cwd, expected = ".", expected + [(name, True) for name in UNIT_TESTS]
+        cwd, expected = ".", expected + [(name, "passed") for name in UNIT_TESTS]
     elif place == "nested":
         cwd, expected = NESTED, projects[1].tests({"plans", "generated"})
     else:
         cwd, expected = f"{project.folder}/{place}", project.tests({place})
     done = repository.pytest(*options, cwd=cwd)
-    assert outcomes(junit) == sorted(expected), done.stdout
-    assert done.returncode == (not all(passed for _, passed in expected)), done.stdout
+    # pytest's own file has a test case for each attempt, and one more for an error in a teardown.
+    repeats = any(re.search("rerun|flake|teardown", e) for p in projects for e in p.events.values())
+    assert {name for name, _ in outcomes(junit)} == {name for name, _ in expected}, done.stdout
+    assert repeats or outcomes(junit) == sorted((n, v == "passed") for n, v in expected), (
+        done.stdout
+    )
+    assert done.returncode == any(fails_the_run(verdict) for _, verdict in expected), done.stdout
     return f"pytest {options[1:]} in {cwd}"
 
 
 def run_planc(repository: Repository, project: Project) -> str:
     done = repository.start("planc", "run", cwd=f"{project.folder}/plans")
     project.modules = {*project.plans}
-    project.reported = {name: project.passes(name) for name in project.plans}
-    failed = [name for name in project.plans if not project.passes(name)]
+    project.reported = {name: project.verdict(name) for name in project.plans}
+    failed = [name for name in project.plans if fails_the_run(project.verdict(name))]
     assert done.returncode == bool(failed), done.stdout
     assert done.stdout.splitlines()[-1].startswith("exit status 1") == bool(failed)
     for name in failed:
-        assert f"{name}.plan:{5 + project.plans[name][1]}  expect" in done.stdout
+        if project.verdict(name) == "failed" and not project.holds(name):
+            assert f"{name}.plan:{5 + project.plans[name][1]}  expect" in done.stdout
     return f"planc run in {project.folder}"
 
 
-def reports_of(root: Path) -> dict[Path, bool]:
-    return {path: outcomes(path)[0][1] for path in root.rglob("junit.xml")}
+def reports_of(root: Path) -> dict[Path, list[str]]:
+    return {path: [kind for _, kind in junit_results(path)] for path in root.rglob("junit.xml")}
 
 
 @pytest.mark.parametrize(
@@ -117,6 +135,7 @@ def reports_of(root: Path) -> dict[Path, bool]:
 )
 def test_commands_agree_with_the_model(repository: Repository, seed: int) -> None:
     random, projects = Random(seed), [Project(folder) for folder in REPORTS]
+    repository.write({"conftest.py": FILES["conftest.py"] + CONFTEST})
     for _ in range(ROUNDS):
         for project in random.choices(projects, k=4):
             if random.random() < 0.35:
@@ -130,7 +149,9 @@ def test_commands_agree_with_the_model(repository: Repository, seed: int) -> Non
         else:
             print(run_pytest(repository, projects, random))
         assert reports_of(repository.root) == {
-            repository.root / each.folder / REPORTS[each.folder] / name / "junit.xml": passed
+            repository.root / each.folder / REPORTS[each.folder] / name / "junit.xml": [
+                JUNIT[verdict]
+            ]
             for each in projects
-            for name, passed in each.reported.items()
+            for name, verdict in each.reported.items()
         }

@@ -84,12 +84,27 @@ class _ScenarioResolver:
             stress=stress(self.resolver, self.body),
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
+            xfail=self.known_bug(),
             mortal=self.body.has_flag("mortal"),
             allows=resolve_suppressions(self.resolver, self.body.every(n.Allow)),
             own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
             body=StatementResolver(self.resolver).block(steps, self.scope, SCENARIO),
         )
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
+
+    def known_bug(self) -> str:
+        """Read the reason of `xfail`, as one line."""
+        node = self.body.setting("xfail")
+        if not isinstance(node, n.Text):
+            return ""
+        if not title_text(node).strip():
+            self.problems.report(
+                "xfail-without-reason",
+                node.span,
+                "`xfail` needs a reason",
+                help='name the bug: xfail "PROJ-123: a write is lost"',
+            )
+        return " ".join(self.resolver.plain(node, "the reason").split())
 
     def node_names(self) -> dict[str, list[str]]:
         """Return the nodes of the clusters that the scenario mentions, by their bare names."""

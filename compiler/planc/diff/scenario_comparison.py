@@ -26,7 +26,7 @@ TIMEOUT = 600.0
 OUT_OF_CI = frozenset(
     {
         *("broken", "disabled", "experimental", "flaky", "ignore", "manual", "nightly"),
-        *("quarantine", "quarantined", "skip", "slow", "weekly", "wip"),
+        *("quarantine", "quarantined", "skip", "skipif", "slow", "weekly", "wip", "xfail"),
     }
 )
 """Tags that usually exclude a scenario from the runs that guard a merge."""
@@ -51,6 +51,7 @@ def compare_scenario(
             differ, old.severity or severities[0], new.severity or severities[1], (old, new)
         )
     compare_run_settings(differ, old, new)
+    compare_known_bugs(differ, old, new)
     compare_mortality(differ, old, new)
     compare_idle_faults(differ, old, new)
     compare_backends(differ, old, new)
@@ -145,6 +146,14 @@ def compare_stress(
     differ.add(verdict, "stress", "`stress`", *items, texts=(texts[old], texts[new]))
 
 
+def compare_known_bugs(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+    """Compare the `xfail` settings. A reworded reason is neutral."""
+    if old.xfail != new.xfail:
+        verdict = by_size(bool(old.xfail), bool(new.xfail), WEAKER) or NEUTRAL
+        texts = [f'xfail "{each.xfail}"' if each.xfail else "must pass" for each in (old, new)]
+        differ.add(verdict, "xfail", "the expected result", old, new, texts=(texts[0], texts[1]))
+
+
 def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("allowed" if each.mortal else "not allowed" for each in (old, new))
@@ -170,6 +179,11 @@ def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     """Compare the backends on which a scenario runs. A reworded reason is neutral."""
     named = {name for each in (old, new) for name in named_backends(each)}
     before, after = (runs_on(each, {*BACKENDS, *named}) for each in (old, new))
+    if before - after and after - before:
+        # Another backend does not make up for a skip, because CI may use only the lost one.
+        lost, gained = before - after, after - before
+        report_names(differ, "backends", "the backends", lost, gained, (old, new), WEAKER)
+        return
     verdict: Verdict | None = by_set(before, after, STRONGER)
     texts = (format_backends(before), format_backends(after))
     if verdict is None and (set(old.only_on), dict(old.skip_on)) != (

@@ -222,7 +222,7 @@ class _PlanModule(_Module):
         if node.skip_on:
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
             arguments.append(keyword("skip_on", Dict(tuple(skipped.values()))))
-        arguments += constants({"mortal": node.mortal or None})
+        arguments += constants({"xfail": node.xfail or None, "mortal": node.mortal or None})
         arguments += constants({"idle_faults": node.allows_idle_faults or None})
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]

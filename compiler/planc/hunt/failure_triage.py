@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 
 from planc.hunt.failure_causes import Cause, families_in, families_of, without_triggers
 from planc.hunt.failure_confirmation import Confirmer
-from planc.hunt.finding_store import Finding
+from planc.hunt.finding_store import Finding, known_bug_in
 from planc.hunt.stats import HuntStats
 from planc.hunt.trial import InvalidTrialError, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
@@ -154,6 +154,8 @@ class Triage:
                 return
             if found := self._confirmer.recheck(failure.trial, plan, violation):
                 self._stats.known_findings[plan.path] = found.text
+                if reason := known_bug_in(tree):
+                    self._stats.known_bugs[plan.path] = reason
                 # The saved plan has only one check, so it cannot show which others fail with it.
                 others = frozenset(each.key for each in failure.result.violations)
                 triggered = tuple(e for e in walk(tree) if isinstance(e, n.Fault) and e.trigger)

@@ -167,6 +167,16 @@ class FindingStore:
         return sorted({each.code for each in linted.found})
 
 
+def known_bug_in(finding: n.File) -> str:
+    """Return the reason of a finding's `xfail`, or an empty string."""
+    for scenario in finding.declarations:
+        for line in scenario.body if isinstance(scenario, n.Scenario) else ():
+            match line:
+                case n.Setting(word="xfail", arguments=(n.Text() as reason,)):
+                    return " ".join(_literal(reason).split())
+    return ""
+
+
 def _wrap(line: str) -> list[str]:
     return textwrap.wrap(line, _COMMENT_WIDTH, subsequent_indent=" " * 10, break_on_hyphens=False)
 

@@ -38,6 +38,8 @@ class HuntStats:
     findings: list[Finding] = field(default_factory=list)
     known_findings: dict[str, str] = field(default_factory=dict)
     """The findings of earlier hunts that still fail, each with the violated check."""
+    known_bugs: dict[str, str] = field(default_factory=dict)
+    """The reasons of those that have an `xfail`."""
     shrinking: list[TrialViolation] = field(default_factory=list)
     """The failures that are being shrunk."""
     duplicates: int = 0

@@ -29,8 +29,10 @@ _CONCLUSIONS = {
 
 
 def exit_status(stats: HuntStats) -> int:
-    if stats.findings or stats.known_findings:
+    if stats.findings or stats.known_findings.keys() - stats.known_bugs.keys():
         return FINDINGS
+    if stats.known_bugs:
+        return INCONCLUSIVE  # A known bug hides any other that breaks its check in the same way.
     if stats.only_points:
         if not any(each.is_traced for each in stats.points):
             return CANNOT_RUN
@@ -115,7 +117,11 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
             yield f"{stats.outcomes[verdict]} {description}; last reason: {reason}"
     for path, check in stats.known_findings.items():
         yield f"found before: {path}: `{check}` does not hold"
-    if stats.only_points and exit_status(stats) == INCONCLUSIVE:
+        if path in stats.known_bugs:
+            yield f"  known bug: {stats.known_bugs[path]}"
+    if stats.known_bugs and exit_status(stats) == INCONCLUSIVE:
+        yield "nothing new was found, but a known bug may hide a similar one"
+    elif stats.only_points and exit_status(stats) == INCONCLUSIVE:
         is_late = any(each.is_cut_short for each in stats.points)
         advice = "; allow more time with `--for`" if is_late else ""
         yield f"{_INCOMPLETE}{advice}"

@@ -174,6 +174,8 @@ class LocalTrialExecutor:
             plant=planted_bug,
             render_reports=False,
             isolated=True,
+            # The replay of a finding needs its real verdict, even if it is a known bug.
+            ignore_xfail=True,
         )
 
     def _run(

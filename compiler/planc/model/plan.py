@@ -51,6 +51,8 @@ class Scenario(Item):
     only_on: tuple[str, ...] = ()
     skip_on: tuple[tuple[str, str], ...] = ()
     """Backend and reason."""
+    xfail: str = ""
+    """The known bug because of which it is expected to fail."""
     mortal: bool = False
     """Whether its nodes may exit without a fault."""
     allows: tuple[Suppression, ...] = ()

@@ -69,6 +69,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
+        "known_bug": scenario.xfail,
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }

@@ -37,6 +37,8 @@ class CompiledScenario:
     """The services under test, with their programs: "api, store (redis-server)"."""
     has_stack: bool = False
     """Whether it starts a Compose stack."""
+    known_bug: str = ""
+    """The reason of its `xfail`."""
 
 
 @dataclass(frozen=True)
@@ -194,6 +196,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             cases=len(row["cases"]),
             system=_system(row["services"]),
             has_stack=bool(row.get("stacks")),
+            known_bug=row.get("known_bug", ""),
         )
         for row in index["scenarios"]
     )

@@ -21,6 +21,7 @@ class CoveringScenario:
     scenario: str
     catches: tuple[str, ...]
     system: str = ""
+    known_bug: str = ""
 
 
 @dataclass(frozen=True)
@@ -41,7 +42,12 @@ def rows_with_scenarios(
             for row in each.covers:
                 if rows is None or row in entries:
                     covering = CoveringScenario(
-                        plan.source, each.line, each.title, each.catches, each.system
+                        plan.source,
+                        each.line,
+                        each.title,
+                        each.catches,
+                        each.system,
+                        each.known_bug,
                     )
                     entries.setdefault(row, []).append(covering)
     descriptions = rows or {}
@@ -56,7 +62,9 @@ def markdown(rows: Iterable[CatalogueRow]) -> Iterator[str]:
         description = row.says
         for system in dict.fromkeys(by.system for by in row.covered_by) or [""]:
             system_scenarios = [by for by in row.covered_by if by.system == system]
-            plans = dict.fromkeys(f"`{by.plan}`" for by in system_scenarios)
+            plans = dict.fromkeys(
+                f"`{by.plan}`" + " (known bug)" * bool(by.known_bug) for by in system_scenarios
+            )
             bugs = dict.fromkeys(f"`{bug}`" for by in system_scenarios for bug in by.catches)
             cells = (f"`{row.id}`", description, ", ".join(plans), system, ", ".join(bugs))
             yield f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |"

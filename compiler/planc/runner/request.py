@@ -30,6 +30,7 @@ class RunRequest(SessionRequest):
     """Folders that nodes search first for their modules."""
     isolated: bool = False
     """Disables other pytest plug-ins, which take longer to load than a short scenario runs."""
+    ignore_xfail: bool = False
     exchanged: Sequence[Path] = ()
     """Files that the session changes, which go to a runner and come back."""
 
@@ -57,6 +58,7 @@ class RunRequest(SessionRequest):
         if self.isolated:
             # The project's `addopts` may name options of the disabled plug-ins.
             options += ["-p", "planc_runtime.pytest_plugin", "-o", "addopts="]
+        options += ["--runxfail"] * self.ignore_xfail
         if load_config(self.root).pytest == "isolated":
             options += ["-c", os.devnull, "--rootdir=.", "--noconftest"]
         # The paths are relative, because pytest may read a part of the root's path as a test name.

@@ -170,6 +170,8 @@ class _PlanDescriber(StatementDescriber):
             description.append(self.cluster(own))
         if scenario.only_on:
             description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
+        if scenario.xfail:
+            description.append(f"It is expected to fail because of a known bug: {scenario.xfail}.")
         if scenario.mortal:
             description.append("Its nodes may exit on their own.")
         if scenario.allows_idle_faults:

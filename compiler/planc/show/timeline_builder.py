@@ -56,6 +56,7 @@ class Timeline:
 def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Timeline:
     """Build the timeline of a scenario."""
     note = {True: " (stress on)", False: " (stress off)", None: ""}[plan.stress_of(scenario)]
+    note += " (xfail)" if scenario.xfail else ""
     result = Timeline(scenario.name + note, scenario.span.line)
     walker = _TimelineBuilder(plan, source_text, result)
     end = walker.steps(scenario.body, 0.0)

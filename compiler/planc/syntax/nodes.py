@@ -582,7 +582,8 @@ class Setting(Node):
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
     workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
-    scenario: severity timeout seed stress mortal · mock: port · machine: client state initial ·
+    scenario: severity timeout seed stress mortal xfail ·
+    mock: port · machine: client state initial ·
     schedule: given (Text).
     """
 

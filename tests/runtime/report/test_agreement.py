@@ -25,7 +25,7 @@ JUNIT = {
     ScenarioVerdict.INCONCLUSIVE: ("failure", "inconclusive"),
     ScenarioVerdict.ERROR: ("error", "error"),
     ScenarioVerdict.INTERRUPTED: ("error", "interrupted"),
-    ScenarioVerdict.XFAILED: ("skipped", "xfailed"),
+    ScenarioVerdict.XFAILED: ("skipped", ""),
 }
 SOME = settings(
     max_examples=15, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]

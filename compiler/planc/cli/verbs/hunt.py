@@ -101,9 +101,9 @@ def _parser() -> Parser:
         examples=["planc hunt plans/store.plan --for 10m", "planc hunt --runs 100 --seed 7"],
         statuses={
             CLEAN: "every schedule finished and passed",
-            FINDINGS: "there is a new finding, or an earlier one still fails",
+            FINDINGS: "there is a new finding, or an earlier one without `xfail` still fails",
             CANNOT_RUN: "nothing could run",
-            INCONCLUSIVE: "a schedule was inconclusive, could not run, or did not finish",
+            INCONCLUSIVE: "a schedule hit a known bug, was inconclusive, or did not run to its end",
         },
     )
     parser.paths()

@@ -21,6 +21,7 @@ from planc.project.requirements_catalogue import (
     read_catalogue,
     rows_with_scenarios,
 )
+from planc_vocabulary.text_sanitizer import sanitize
 
 FORMATS = ("text", "json", "markdown")
 
@@ -85,13 +86,20 @@ def _show_rows(rows: Sequence[CatalogueRow], output_format: str) -> None:
             console.print(
                 Text(f"    {coverage.plan}:{coverage.line}  {coverage.scenario}"), soft_wrap=True
             )
-            for name, values in (("on", coverage.system), ("catches", ", ".join(coverage.catches))):
+            for name, values in (
+                ("on", coverage.system),
+                ("catches", ", ".join(coverage.catches)),
+                ("xfail", sanitize(coverage.known_bug)),
+            ):
                 if values:
                     console.print(Text(f"        {name} {values}", "bright_black"), soft_wrap=True)
         if not row.covered_by:
             console.print(Text("    no scenario covers it", "yellow"), soft_wrap=True)
-    uncovered = sum(not row.covered_by for row in rows)
-    console.print(f"{len(rows)} rows, {len(rows) - uncovered} covered")
+    buggy = sum(any(each.known_bug for each in row.covered_by) for row in rows)
+    covered = sum(bool(row.covered_by) for row in rows) - buggy
+    console.print(
+        f"{len(rows)} rows, {covered} covered" + f", {buggy} with a known bug" * bool(buggy)
+    )
 
 
 def _show(compiled: Compiled) -> None:
@@ -109,6 +117,7 @@ def _show(compiled: Compiled) -> None:
                 ("tags", scenario.tags),
                 ("covers", scenario.covers),
                 ("catches", scenario.catches),
+                ("xfail", (sanitize(scenario.known_bug),) if scenario.known_bug else ()),
                 ("needs", scenario.needs),
             ):
                 if values:

@@ -79,7 +79,7 @@ def _planted_bugs(
     matrix = build(compiled, runs, lambda bug, outcome: read_violations(folder / outcome.folder))
     remove_run_junit(folder, keep=folder / batch_runner.FOLDER)
     bug_matrix.show(rich_console(), matrix)
-    if list(backends) == ["sim"] and any(row.skipped for row in matrix.rows):
+    if list(backends) == ["sim"] and any(row.skipped and not row.known_bug for row in matrix.rows):
         both = f"`--on sim,local`{where('local')}"
         print(f"{both} runs the scenarios that the simulator skips on real processes")
     _show_paths(bug_report.write(matrix, folder))
@@ -99,6 +99,7 @@ def _controls(
         reports=folder,
         seed=options.seed,
         pytest_args=pytest_args,
+        skip_known_bugs=True,
         allow_hosts=tuple(options.allow_hosts),
     )
     results = batch_runner.run_controls(project, compiled, backends, base, options.n, print_line)
@@ -128,7 +129,11 @@ def _source_mutants(
     results = run_mutants(
         compiled,
         RunRequest(
-            root=project.root.absolute(), reports=folder, backend=backend, seed=options.seed
+            root=project.root.absolute(),
+            reports=folder,
+            backend=backend,
+            seed=options.seed,
+            skip_known_bugs=True,
         ),
         MutationProgress(),
         project_reports=project.reports(options.reports),

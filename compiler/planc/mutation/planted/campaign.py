@@ -38,7 +38,13 @@ class PlantedBugCampaign:
     def run(self, compiled: Compiled, backends: Sequence[str]) -> Runs:
         runs: Runs = {bug: [] for bug in (HEALTHY, *compiled.bugs)}
         remaining = compiled
-        base = RunRequest(root=self.root, reports=self.folder, backend=backends[0], seed=self.seed)
+        base = RunRequest(
+            root=self.root,
+            reports=self.folder,
+            backend=backends[0],
+            seed=self.seed,
+            skip_known_bugs=True,
+        )
         for backend in backends:
             if backend != base.backend:
                 self.log(f"running the skipped scenarios on {backend}:")
@@ -87,7 +93,11 @@ class PlantedBugCampaign:
 
 def _skipped(compiled: Compiled, outcomes: Iterable[ScenarioResult]) -> Compiled:
     """Return the scenarios that have a skipped case."""
-    skipped = {(each.plan, each.function) for each in outcomes if each.verdict == "skipped"}
+    skipped = {
+        (each.plan, each.function)
+        for each in outcomes
+        if each.verdict == "skipped" and not each.known_bug
+    }
     plans = (
         replace(plan, scenarios=tuple(s for s in plan.scenarios if (plan.key, s.test) in skipped))
         for plan in compiled.plans

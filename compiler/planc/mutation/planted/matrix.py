@@ -78,6 +78,10 @@ class Row:
         return next((verdict for verdict in order if verdict in verdicts), "not run")
 
     @property
+    def known_bug(self) -> str:
+        return max((each.known_bug for each in self.healthy), default="")
+
+    @property
     def skipped(self) -> bool:
         return self.healthy_verdict == "skipped"
 
@@ -116,8 +120,14 @@ class Matrix:
         name bugs that no safety property catches, since nothing shows that a plan would detect
         their damage.
         """
-        without_claims = [f"{row.place} catches nothing" for row in self.rows if not row.claims]
-        return without_claims + [note for bug in self.bugs if (note := self._incidental_catch(bug))]
+        notes = [
+            f"{row.place} is left out as a known bug: {row.known_bug}"
+            if row.known_bug
+            else f"{row.place} catches nothing"
+            for row in self.rows
+            if row.known_bug or not row.claims
+        ]
+        return notes + [note for bug in self.bugs if (note := self._incidental_catch(bug))]
 
     def _incidental_catch(self, bug: str) -> str:
         """Return a note if a bug was caught, but not by a safety property."""

@@ -63,7 +63,8 @@ def _case(row: Row, bug: str) -> TestCase:
     case = TestCase(name, classname=row.plan, file=row.source, stdout=violations)
     result = row.cell(bug).value if bug else row.healthy_verdict
     if result == Cell.SKIPPED or row.skipped:
-        case.add_skipped_info("the backend cannot run this scenario")
+        known = row.known_bug and f"known bug: {row.known_bug}"
+        case.add_skipped_info(known or "the backend cannot run this scenario")
     elif result not in (Cell.CAUGHT, "passed"):
         case.add_failure_info(f"{row.line}: {result}", failure_type=result)
     return case
