@@ -147,9 +147,12 @@ async def test_edits_after_a_surrogate_pair(editor: Editor) -> None:
 
 async def test_rows_of_the_catalogue_are_offered(editor: Editor) -> None:
     (editor.root / "planc.yaml").write_text("backend: sim\ncatalogue: rows.yaml\n")
-    (editor.root / "rows.yaml").write_text("rows:\n  con-loss: kept\n  con-order: in order\n")
+    (editor.root / "rows.yaml").write_text(
+        "rows:\n  con-loss: kept\n  4.10: in order\n  a b: quoted\n"
+    )
     file = editor.open(PLAN)
-    assert await file.labels("covers con-loss", len("covers ")) == ["con-loss", "con-order"]
+    labels = await file.labels("covers con-loss", len("covers "))
+    assert set(labels) == {"con-loss", "4.10", '"a b"'}
 
 
 async def test_a_bundled_library_is_completed_and_opened(editor: Editor) -> None:

@@ -150,7 +150,7 @@ def test_writers_are_serialized_and_honour_the_busy_timeout(stage: Any) -> None:
     lines = [
         "db.execute('create table t (v)')",
         "db.execute('begin immediate')",
-        "other = sqlite3.connect('state.db', 2, isolation_level=None)",
+        "other = sqlite3.connect('state.db', timeout=2, isolation_level=None)",
         "print(other.execute('select * from t').fetchall())",
         "before = asyncio.get_running_loop().time()",
         "try: other.execute('insert into t values (1)')",
