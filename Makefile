@@ -12,7 +12,7 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run run-go suite test test-slow test-all coverage check docs renew clean
+.PHONY: run run-go suite test test-slow test-all coverage check types lint docs renew clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
@@ -52,12 +52,17 @@ coverage: $(VENV)/.for-test
 	$(BIN)/coverage report --skip-covered --show-missing --sort=cover
 
 # The static checks of CI.
-check: $(VENV)/.for-test
+check: types types-darwin types-win32 lint
+
+types: $(VENV)/.for-test
+	$(BIN)/mypy
+
+types-%: $(VENV)/.for-test
+	$(BIN)/mypy --config-file tests/platforms/mypy-$*.ini
+
+lint: $(VENV)/.for-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/mypy
-	$(BIN)/mypy --config-file tests/platforms/mypy-darwin.ini
-	$(BIN)/mypy --config-file tests/platforms/mypy-win32.ini
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python tests/wording/check.py
 	$(BIN)/planc compile plans --check

@@ -91,6 +91,15 @@ def test_every_request_is_accounted_for(
     assert ("*final reads*" in explained) == (Added.FINAL_READ in kinds)
 
 
+def test_the_load_of_a_repeated_run_is_counted(tmp_path: Path) -> None:
+    plan = PLAN % ('use() POST "/pooled"', "", 'expect not (log(n1) contains "pool is full")')
+    plan = plan.replace("stress off", "stress on").replace("clients    2", "clients 8")
+
+    summary = run_plan(tmp_path, plan).summary
+
+    assert summary.added[Added.DISCARDED] == 20
+
+
 @pytest.mark.process
 def test_every_report_shows_the_counts(
     tmp_path: Path, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch

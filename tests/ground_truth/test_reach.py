@@ -274,7 +274,8 @@ def test_a_client_returns_only_to_a_node_that_is_ready(tmp_path):
 @pytest.mark.parametrize("processes", [1, 2])
 def test_the_clients_of_real_processes_return(tmp_path, processes):
     load = f"clients 4\n processes {processes}\n mix page 100%"
-    body = """run traffic for 4s { at 200ms crash n1 for 200ms }
+    body = """stress off
+      run traffic for 4s { at 200ms crash n1 for 200ms }
       expect availability after heal >= 99%"""
 
     summary = run(tmp_path, "errors", load, body, nodes=2, backend="local")

@@ -114,7 +114,7 @@ def _with_exception(
 
 def _new_errors(lines: Iterator[tuple[Line, _Level]], ready: float, since: float) -> list[_Group]:
     groups: dict[str, _Group] = {}
-    at_start, usual = Counter[str](), set()
+    at_start, usual = Counter[str](), set[str]()
     for line, level in lines:
         shape = shape_of(line.text)
         # A line has no time if it was written after the last poll.

@@ -75,7 +75,8 @@ class ErrorSamples:
             by_class: dict[ReplyClass, list[Hashable]] = {}
             for name, each in kinds.items():
                 by_class.setdefault(each.reply_class, []).append(name)
-            del kinds[min(max(by_class.values(), key=len), key=lambda name: kinds[name].count)]
+            crowded = max(by_class.values(), key=len)
+            del kinds[min(crowded, key=lambda name: kinds[name].count)]
         kinds[key] = kind
 
     def of_operations(self, operations: Iterable[Operation], healed: float) -> list[Exchange]:

@@ -136,7 +136,7 @@ def _quotes(part: Any, scope: Scope) -> Iterator[Quote]:
                     if part.condition.value(own):
                         continue
                 yield from _quotes(part.condition, own)
-        case MultiNodeResult() if scope.responder in part.answers:
+        case MultiNodeResult() if scope.responder and scope.responder in part.answers:
             yield from _quotes(part.answers[scope.responder], scope)
         case CallCondition():
             if isinstance(outcome := scope.readings.get(id(part)), CallOutcome) and outcome.quote:

@@ -22,12 +22,23 @@ def handler(file):
         values = {"read": state.get(key), "login": token, "status": {}}
         return 307 if operation == "moved" else 200, values.get(operation, found)
 
+    pool = asyncio.Semaphore(2)
+
+    async def use_pool():
+        if pool.locked():
+            print("the pool is full", flush=True)
+            return 429
+        async with pool:
+            return await asyncio.sleep(0.005, 200)
+
     async def serve(reader, writer):
         try:
             while head := (await reader.readuntil(b"\r\n\r\n")).decode():
                 path = head.split()[1]
                 print("received", path, flush=True)
                 status, value = answer(head, *path.split("/")[1:])
+                if path == "/pooled":
+                    status = await use_pool()
                 body, location = json.dumps({"value": value}), path.replace("moved", "read")
                 headers = f"Location: {location}\r\nContent-Length: {len(body)}"
                 writer.write(f"HTTP/1.1 {status} X\r\n{headers}\r\n\r\n{body}".encode())

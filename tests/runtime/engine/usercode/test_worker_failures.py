@@ -183,6 +183,7 @@ def test_an_object_is_closed_when_its_method_has_returned(user_code: Any, projec
         await s.expect(expected["together"] == 0)
         """,
         patience=0.1,
+        stress=False,
     )
     results = [e.result.value for e in summary.expectations]
     assert results == ["passed", "passed"], summary.because
