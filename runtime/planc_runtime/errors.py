@@ -59,6 +59,16 @@ class StepFailed(PlancError):
     """A step failed, so the rest of the scenario cannot run."""
 
 
+class OutOfTime(StepFailed):
+    """The scenario's timeout has expired."""
+
+    def __init__(self, seconds: float, cause: str = "") -> None:
+        super().__init__(
+            f"the scenario did not end within {seconds:g} s" + (cause and f": {cause}"),
+            help=cause and "make that code return, or raise the scenario's `timeout`",
+        )
+
+
 class UserCodeFailed(StepFailed):
     """A function of the plan's Python raised the exception whose type is named."""
 

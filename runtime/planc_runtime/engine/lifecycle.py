@@ -24,7 +24,7 @@ from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.state.time_limit import TIMEOUT, TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
@@ -36,20 +36,16 @@ from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
 from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.engine.verdicts.scenario_verdict import (
-    OutOfTime,
     ScenarioOutcome,
     is_scenario_error,
     record_error,
 )
-from planc_runtime.errors import Overloaded, PlancError
+from planc_runtime.errors import OutOfTime, Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.history.session_links import write_links
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
-
-TIMEOUT = 600.0
-"""The default timeout of a scenario, in seconds on the controller's clock."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,6 +112,9 @@ class Lifecycle:
                 require(kind, self.topology.world)
                 require_hook(kind, self.topology.world, self.config.declaration)
         check_plant(self.config)
+        limit = self.config.declaration.timeout
+        seconds = TIMEOUT if limit is None else number(limit, self.context.scope())
+        self.time_limit.seconds = seconds * self.config.options.stretch
         await self.mocks.open()
         await self.interpreter.launch(parameters)
         self.monitors.start(self.topology.nodes())
@@ -123,27 +122,25 @@ class Lifecycle:
     async def _drive(self, parameters: Mapping[str, Any]) -> None:
         """Execute the scenario body, and cancel it when its timeout expires."""
         self.recorder.emit("scenario", phase="drive")
-        declaration = self.config.declaration
-        limit = declaration.timeout
         # Without nodes there is no default timeout, because a simulation detects deadlocks.
-        default = TIMEOUT if self.topology.nodes() else None
-        seconds = default if limit is None else number(limit, self.context.scope())
-        seconds = None if seconds is None else seconds * self.config.options.stretch
+        is_limited = self.config.declaration.timeout is not None or self.topology.nodes()
+        seconds = self.time_limit.seconds if is_limited else None
         began = self.outcome.phases.ready_at = self.context.now()
         try:
             async with asyncio.timeout(seconds) as time_limit, self.aborts.guarding():
                 self.time_limit.timeout = time_limit
                 await self._run_body(parameters)
+                if self.time_limit.is_overrun():
+                    raise TimeoutError
         except TimeoutError as expired:
-            if not time_limit.expired():
+            if not self.time_limit.is_overrun():
                 raise
-            message = f"the scenario did not end within {seconds:g} s"
-            timeout_error: PlancError = OutOfTime(message)
+            timeout_error: PlancError = OutOfTime(self.time_limit.seconds)
             if delay := self.overload.explain_delay(began):
-                timeout_error = Overloaded(f"inconclusive: {message}, {delay}")
+                timeout_error = Overloaded(f"inconclusive: {timeout_error.message}, {delay}")
             raise timeout_error.with_traceback(expired.__traceback__) from expired
         finally:
-            self.time_limit.timeout = None
+            self.time_limit.end_body()
 
     async def _run_body(self, parameters: Mapping[str, Any]) -> None:
         """Execute the body until it returns, or until the check in `Options.stop_at` fails."""

@@ -134,7 +134,7 @@ def assemble(
 
     # Probes and monitors.
     overload = OverloadMonitor(world.now)
-    user_code = UserCode(config, topology, recorder, oplog, overload)
+    user_code = UserCode(config, topology, recorder, oplog, overload, time_limit)
     commands = NodeCommands(config, world, context)
     readiness = Readiness(config, world, context, user_code, commands)
     status_probe = StatusProbe(context, user_code, commands, config.added)

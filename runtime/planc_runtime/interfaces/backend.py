@@ -211,6 +211,26 @@ class RunsUserCodeInProcess(Protocol):
         """Prepare for user code. Called before any user code is imported."""
 
 
+class UserCodeLimit(Protocol):
+    """A scenario's timeout, as another thread may read it."""
+
+    seconds: float
+
+    @property
+    def call_seconds(self) -> float: ...
+
+    @property
+    def is_cancelling(self) -> bool: ...
+
+
+@runtime_checkable
+class InterruptsUserCode(Protocol):
+    """A world whose clock stands still during user code, and which ends such code itself."""
+
+    def limit_user_code(self, limit: UserCodeLimit, module: str) -> None:
+        """End the run if a call outlasts the limit. `module` is the file of the scenario's body."""
+
+
 @runtime_checkable
 class CanPause(Protocol):
     """The capability `pause`."""

@@ -16,10 +16,10 @@ from planc_runtime.backends.sim.code_cache import dataclasses_compiled_once
 from planc_runtime.backends.sim.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
-from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled
+from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled, ProcessGone
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.watchdog import Watchdog
-from planc_runtime.errors import NotSupported, OverBudget, RunawayInterrupt
+from planc_runtime.errors import NotSupported, OutOfTime, OverBudget, RunawayInterrupt
 from planc_runtime.interfaces.backend import Settings, Traits, World
 
 T = TypeVar("T")
@@ -71,7 +71,7 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
     """Run the loop until `main` finishes. If the loop itself fails, cancel `main` and continue."""
     task = loop.create_task(_in_world(world, main), name="scenario")
     error: BaseException | None = None
-    for _ in range(_ATTEMPTS):
+    for attempt in range(_ATTEMPTS):
         try:
             result = loop.run_until_complete(task)
         except NothingScheduled:
@@ -92,9 +92,21 @@ def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) 
             break
         if isinstance(error, (OverBudget, NotSupported)):
             _pause_nodes(loop)
-        task.cancel()
+        if attempt and isinstance(error, OutOfTime):
+            _unwind(loop)
+        else:
+            task.cancel()
     assert error is not None
     raise error
+
+
+def _unwind(loop: SimLoop) -> None:
+    """Raise another exception in the tasks that have caught their cancellation."""
+    for each in loop.tasks_of():
+        awaited = getattr(each, "_fut_waiter", None)
+        is_innermost = not isinstance(awaited, asyncio.Task)
+        if each.cancelling() and is_innermost and awaited and not awaited.done():
+            awaited.set_exception(ProcessGone())
 
 
 def _pause_nodes(loop: SimLoop) -> None:

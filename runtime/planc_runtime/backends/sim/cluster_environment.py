@@ -22,7 +22,7 @@ from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.version_feature_flags import Behaviour
 from planc_runtime.errors import NotSupported, PlancError
-from planc_runtime.interfaces.backend import Settings
+from planc_runtime.interfaces.backend import Settings, UserCodeLimit
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_vocabulary.io_steps import AT_STEP
 
@@ -87,6 +87,11 @@ class SimWorld(FaultMixin, WatchedWorld):
 
     def prepare_user_code(self) -> None:
         self.loop.modules.enable_user_code()
+
+    def limit_user_code(self, limit: UserCodeLimit, module: str) -> None:
+        from planc_runtime.backends.sim.user_code_timer import UserCodeTimer
+
+        self.loop.user_code_timer = UserCodeTimer(self.loop, limit, module)
 
     def now(self) -> float:
         return self.loop.now

@@ -37,6 +37,7 @@ from planc_vocabulary.run_budget import RunBudget
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
+    from planc_runtime.backends.sim.user_code_timer import UserCodeTimer
     from planc_runtime.backends.sim.version_feature_flags import Behaviour
 
 _NEVER_RETRIEVED = " exception was never retrieved"
@@ -61,6 +62,7 @@ class SimLoop(
     controller: Process
     network: Network
     behaviour: Behaviour
+    user_code_timer: UserCodeTimer | None = None
 
     def __init__(self) -> None:
         super().__init__()

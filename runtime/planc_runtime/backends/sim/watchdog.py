@@ -9,13 +9,14 @@ inspect the running callback.
 from __future__ import annotations
 
 import ctypes
+import os
 import signal
 import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import Context
-from time import monotonic, process_time, thread_time
+from time import process_time, thread_time
 from types import CodeType, FrameType
 from typing import Any
 
@@ -50,6 +51,8 @@ class Watchdog:
         self._own_cpu = 0.0
         self._samples = 0
         self._exceeded: PlancError | None = None
+        self._ignored: PlancError | None = None
+        """Halts every attempt to cancel the scenario, until the backend abandons it."""
         self._main = threading.get_ident()
         self._signal = spare_signal()
         self._places: tuple[CodeType, ...] = (
@@ -92,6 +95,8 @@ class Watchdog:
             if idle and idle % _IDLE_CHECKS == 0 and place and real_sockets() - self._sockets:
                 self._exceeded = self._exceeded or refusal(place[0])
             is_due = self._exceeded is not None and (loop.halted is None or idle)
+            if loop.user_code_timer and (error := loop.user_code_timer.ignored_cancellation()):
+                self._ignored, is_due = error, True
             if is_due or (idle and idle % _IDLE_CHECKS == 0):
                 signal.pthread_kill(self._main, self._signal)
             self._own_cpu = thread_time()
@@ -108,15 +113,22 @@ class Watchdog:
         samples, self._samples = self._samples, self._loop.budget.samples
         is_new = callback is not self._callback or samples != self._samples
         if is_new:
-            self._callback, self._since, self._cpu_since = callback, monotonic(), cpu
+            self._callback, self._since, self._cpu_since = callback, _real_time(), cpu
         if self._exceeded is not None and self._loop.halted is None:
             self._loop.halt(self._exceeded)
+        if self._ignored is not None:
+            self._loop.halt(self._ignored)
         process = PROCESS.get()
         if process is self._loop.kernel:
             process = self._loop.active
+        if (timer := self._loop.user_code_timer) is not None:
+            if is_new or callback is None or (process and process.is_node) or _is_debugged(frame):
+                timer.restart()
+            else:
+                timer.inspect(frame, self._places, _real_time())
         if is_new or callback is None or process is None or not process.is_node:
             return
-        waited, used = monotonic() - self._since, cpu - self._cpu_since
+        waited, used = _real_time() - self._since, cpu - self._cpu_since
         if _is_debugged(frame):
             self._callback = None
         elif self._loop.halted is not None:
@@ -142,6 +154,11 @@ class Watchdog:
             )
         self._loop.halt(error)
         raise ProcessGone
+
+
+def _real_time() -> float:
+    """Read a clock that the tools which freeze the module `time` leave alone."""
+    return os.times().elapsed
 
 
 def _is_debugged(frame: FrameType | None) -> bool:

@@ -3,17 +3,66 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
+
+from planc_runtime.errors import OutOfTime
+
+TIMEOUT = 600.0
+"""The default timeout of a scenario, in seconds on the controller's clock."""
+SHORTEST_CALL_LIMIT = 10.0
+"""Seconds that one call of user code may always take, so that a busy host fails no short test."""
 
 
 @dataclass(slots=True)
 class TimeLimit:
     timeout: asyncio.Timeout | None = None
     """Set while the body of the scenario runs."""
+    seconds: float = TIMEOUT
     _suspensions: int = 0
     _left: float | None = None
+    _has_body_ended: bool = False
+
+    @property
+    def call_seconds(self) -> float:
+        """The limit of one call of user code, where the body's timeout cannot end it."""
+        return max(self.seconds, SHORTEST_CALL_LIMIT)
+
+    @property
+    def is_cancelling(self) -> bool:
+        """Whether the body still runs although the timeout has cancelled it."""
+        return (timeout := self.timeout) is not None and timeout.expired()
+
+    def is_overrun(self) -> bool:
+        """Return whether the time is up. Code that blocks keeps the timer from firing."""
+        deadline = None if self.timeout is None else self.timeout.when()
+        now = asyncio.get_running_loop().time()
+        return self.is_cancelling or (deadline is not None and now > deadline)
+
+    def end_body(self) -> None:
+        self.timeout, self._has_body_ended = None, True
+
+    @asynccontextmanager
+    async def calling(self, reference: str, *, is_search: bool = False) -> AsyncIterator[None]:
+        """Bound user code that the body's timeout does not cover. Raises OutOfTime.
+
+        That is a call in the final checks, or a checker's whole search with the user's model.
+        """
+        seconds = self.call_seconds if self._has_body_ended else None
+        now = asyncio.get_running_loop().time
+        began = now()
+        try:
+            async with asyncio.timeout(self.seconds + TIMEOUT if is_search else seconds) as limit:
+                yield
+        except TimeoutError:
+            if not limit.expired():
+                raise
+            raise OutOfTime(self.seconds, f"python {reference} did not return") from None
+        # A simulated `time.sleep` returns at once, and advances only the clock of its own host.
+        is_timed = self.timeout is not None and self.timeout.when() is not None
+        if is_timed and not self.is_cancelling and (took := now() - began) > self.seconds:
+            raise OutOfTime(self.seconds, f"python {reference} took {took:.0f} s")
 
     @contextmanager
     def suspended(self) -> Iterator[None]:

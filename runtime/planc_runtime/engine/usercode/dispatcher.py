@@ -22,12 +22,19 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.errors import CannotRun, NotSupported, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
-from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
+from planc_runtime.interfaces.backend import (
+    HOST,
+    CanExec,
+    HostCommand,
+    InterruptsUserCode,
+    RunsUserCodeInProcess,
+)
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
@@ -53,7 +60,9 @@ class UserCode:
         recorder: Recorder,
         oplog: OperationLog,
         overload: OverloadMonitor,
+        time_limit: TimeLimit,
     ) -> None:
+        self._time_limit = time_limit
         self._config = config
         self._topology = topology
         self._recorder = recorder
@@ -72,6 +81,9 @@ class UserCode:
         """Prepare the world for user code that runs in this process."""
         if not self._prepared and isinstance(self._topology.world, RunsUserCodeInProcess):
             self._topology.world.prepare_user_code()
+            if isinstance(self._topology.world, InterruptsUserCode):
+                module = self._config.declaration.body.__code__.co_filename
+                self._topology.world.limit_user_code(self._time_limit, module)
         self._prepared = True
 
     async def import_all(self, services: Iterable[Service]) -> None:
@@ -116,6 +128,12 @@ class UserCode:
         """Call a user function from the host of the current context. Raises StepFailed or
         CannotRun.
         """
+        if host != TESTER:  # Probes have limits of their own.
+            return await self._call(reference, arguments, folder, host)
+        async with self._time_limit.calling(reference):
+            return await self._call(reference, arguments, folder, host)
+
+    async def _call(self, reference: str, arguments: Sequence[Any], folder: str, host: str) -> Any:
         folders = self.folders(folder)
         if not self._uses_workers:
             self._prepare_in_process()
@@ -139,9 +157,10 @@ class UserCode:
         worker = await self._worker(TESTER)
         seed = self._config.rng("power", prop).getrandbits(64)
         request_args = (prop, history, reference, _path_strings(folders), seed)
-        verdict: Verdict = await worker.ask(
-            "check_history", *request_args, doing=f"the model {reference}"
-        )
+        async with self._time_limit.calling(reference, is_search=True):
+            verdict: Verdict = await worker.ask(
+                "check_history", *request_args, doing=f"the model {reference}"
+            )
         return verdict
 
     def client(

@@ -79,10 +79,6 @@ _KINDS = {
 """The kinds of the errors that end a scenario, other than a plain failed step."""
 
 
-class OutOfTime(StepFailed):
-    """The scenario's timeout has expired."""
-
-
 class Excluded(NotSupported):
     """The plan excludes this backend."""
 

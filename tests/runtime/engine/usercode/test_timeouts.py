@@ -1,0 +1,64 @@
+"""A scenario's timeout holds whatever the plan's Python does."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+import pytest
+
+from planc_runtime.backends.sim import watchdog
+from planc_runtime.engine.state import time_limit
+from planc_runtime.results.summary import ScenarioVerdict
+
+pytestmark = pytest.mark.process
+
+MODULE = """
+import asyncio, contextlib, os, threading, time
+
+class Client:
+    def __init__(self, endpoint): pass
+    def read(self, k): spins()
+    def write(self, k, v): pass
+
+def waits():
+    threading.Event().wait()
+
+def spins():
+    while True: pass
+
+def polls():
+    while True:
+        with contextlib.suppress(Exception):
+            time.sleep(1)
+
+def oversleeps():
+    time.sleep(3600)
+
+async def catches_once():
+    with contextlib.suppress(asyncio.CancelledError):
+        await asyncio.sleep(3600)
+
+async def catches_always():
+    while True:
+        await catches_once()
+"""
+
+
+@pytest.fixture(autouse=True)
+def short_limits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time_limit, "SHORTEST_CALL_LIMIT", 0.0)
+    monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.005)
+
+
+@pytest.mark.parametrize(
+    "step", ["waits", "spins", "polls", "oversleeps", "catches_once", "catches_always", "client"]
+)
+def test_the_timeout_holds_on_sim_with_a_frozen_clock(
+    user_code: Any, step: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(time, "monotonic", lambda: 1.0)
+    body = 'await s.call(own, "read", "a")' if step == "client" else f'await s.python("own:{step}")'
+    summary = user_code(MODULE, body, backend="sim", timeout=0.3)
+    assert summary.verdict is ScenarioVerdict.FAILED, summary.because
+    assert "the scenario did not end within 0.3 s" in summary.because
