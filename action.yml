@@ -33,6 +33,12 @@ inputs:
   arguments:
     description: Further arguments of `planc run`, separated by spaces.
     default: ''
+  shard:
+    description: The part of the scenarios that this job runs, such as `2/4`. Give each job its own `artifact-name`.
+    default: ''
+  merge:
+    description: A folder with the downloaded reports of all shards. They are merged and gated, and nothing is run.
+    default: ''
   inconclusive:
     description: The result, `fail` or `pass`, if nothing failed but a scenario was inconclusive or all were skipped.
     default: fail
@@ -175,6 +181,8 @@ runs:
         PLANS: ${{ inputs.paths }}
         BACKEND: ${{ inputs.on }}
         ARGUMENTS: ${{ inputs.arguments }}
+        SHARD: ${{ inputs.shard }}
+        MERGE: ${{ inputs.merge }}
         INCONCLUSIVE: ${{ inputs.inconclusive }}
         UNAVAILABLE: ${{ inputs.unavailable }}
         COMMENT: ${{ steps.diff.outputs.comment }}
@@ -182,6 +190,10 @@ runs:
         read -rd '' -a plans <<<"$PLANS" || true
         read -rd '' -a more <<<"$ARGUMENTS" || true
         if [ "$UNAVAILABLE" != pass ]; then more=(--fail-on-unavailable "${more[@]}"); fi
+        if [ -n "$SHARD" ]; then more=(--shard "$SHARD" "${more[@]}"); fi
+        if [ -n "$MERGE" ]; then plans=(--merge "$MERGE"/*/); fi
+        # A single artifact is downloaded without a folder of its own.
+        if [ -n "$MERGE" ] && [ -f "$MERGE/run.json" ]; then plans=(--merge "$MERGE"); fi
         reports="$PWD/reports"
         echo "reports=$reports" >>"$GITHUB_OUTPUT"
         status=0

@@ -21,3 +21,8 @@ def suggestion(word: str, known: Iterable[str], otherwise: str = "") -> str:
     from planc.diagnostics.spelling import did_you_mean
 
     return did_you_mean(word, known) or otherwise
+
+
+def flag_of(name: str) -> str:
+    """Return an option as it is typed, given its attribute."""
+    return f"-{name}" if len(name) == 1 else f"--{name.replace('_', '-')}"

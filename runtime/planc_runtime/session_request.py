@@ -35,6 +35,8 @@ class SessionRequest:
     reports: Path = Path("reports")
     only: Sequence[str] = ()
     """Single tests, as `PLAN::TEST[CASE]`. A plan that is not named here runs all of its tests."""
+    shard: Sequence[int] | None = None
+    """The number of the part of the selected scenarios that runs, and the number of parts."""
     seed: int | None = None
     simulator: int | None = None
     plant: str | None = None

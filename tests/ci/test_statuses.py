@@ -55,6 +55,15 @@ def test_the_action_excuses_only_inconclusive_runs(tmp_path: Path, inconclusive:
         assert GATE in arguments(tmp_path)
 
 
+def test_the_action_runs_a_shard_and_merges_the_downloads(tmp_path: Path) -> None:
+    Action(tmp_path, tmp_path, {"shard": "2/4"}, stub(tmp_path, "exit 0")).run("run")
+    assert "--shard 2/4" in " ".join(arguments(tmp_path))
+    for name in "ab":
+        (tmp_path / "shards" / name).mkdir(parents=True)
+    Action(tmp_path, tmp_path, {"merge": "shards"}, stub(tmp_path, "exit 0")).run("run")
+    assert arguments(tmp_path)[:5] == ["run", "--merge", "shards/a/", "shards/b/", "--reports"]
+
+
 def test_the_action_puts_the_coverage_table_into_its_comment(tmp_path: Path) -> None:
     script = "mkdir -p reports/_coverage && cd reports/_coverage && touch coverage.xml"
     action = Action(tmp_path, tmp_path, {}, stub(tmp_path, f"{script} && echo table >table.md"))

@@ -5,12 +5,14 @@ pytest options.
 from __future__ import annotations
 
 import importlib.util
+import re
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import Parser, expression, factor, one_of, require_opt_in, whole_number
-from planc.errors import UsageError, suggestion
+from planc.errors import UsageError, flag_of, suggestion
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc_vocabulary import limits
 from planc_vocabulary.controls.catalog import CONTROLS
@@ -30,6 +32,20 @@ _LOCAL_ONLY = (
     "allow_hosts",
 )
 _IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
+_EXCLUDED = {
+    "shard": ("merge", "watch", "lf", "check_determinism"),
+    "merge": (
+        "watch",
+        "lf",
+        "check_determinism",
+        "dask",
+        "pdb",
+        "shrink",
+        "new_baseline",
+        "dry_run",
+    ),
+}
+_MOST_SHARDS = 1000
 
 
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -61,6 +77,16 @@ def _simulator(text: str) -> int:
             f"there is no simulator {version}", f"use {FIRST} to {CURRENT}, or update planc"
         )
     return version
+
+
+def _shard(text: str) -> tuple[int, int]:
+    found = re.fullmatch(r"(\d{1,9})/(\d{1,9})", text)
+    if found is None or not 1 <= int(found[1]) <= int(found[2]) <= _MOST_SHARDS:
+        raise UsageError(
+            f"`{text}` is not a shard",
+            f"`--shard 2/4` is the second of four jobs; count from 1, up to {_MOST_SHARDS}",
+        )
+    return int(found[1]), int(found[2])
 
 
 def _control(text: str) -> str:
@@ -119,6 +145,7 @@ def _add_selection(parser: Parser) -> None:
         help="scenarios that the changes since this commit can affect",
     )
     option("--lf", action="store_true", help="scenarios that did not pass last time, as they ran")
+    option("--shard", type=_shard, metavar="I/N", help="part I of N of the selection, for a CI job")
     option("--watch", action="store_true", help="keep running the scenarios that each edit affects")
 
 
@@ -184,6 +211,14 @@ def _add_debugging(parser: Parser) -> None:
 def _add_results(parser: Parser) -> None:
     parser.section("results")
     parser.reports()
+    parser.option(
+        "--merge",
+        type=Path,
+        nargs="+",
+        action="extend",
+        metavar="DIR",
+        help="run nothing, but merge the report folders of CI jobs and evaluate the gates",
+    )
     parser.switch(
         "--coverage",
         "measure the nodes' code coverage (default: only if the gate `code-coverage` is set)",
@@ -200,6 +235,20 @@ def _add_results(parser: Parser) -> None:
         help="fail if a scenario is skipped because a program or a capability is missing",
     )
     parser.output_format("diagnostics; json adds the results")
+
+
+def reject_job_conflicts(options: argparse.Namespace, extra: Sequence[str]) -> None:
+    """Raise UsageError for options that make no sense for a part of a run, or for a merge."""
+    for mode, names in _EXCLUDED.items():
+        for name in names if getattr(options, mode) else ():
+            if getattr(options, name):
+                raise UsageError(
+                    f"`{flag_of(name)}` cannot be combined with `--{mode}`", "leave out one"
+                )
+    if options.merge and (options.paths or extra):
+        raise UsageError(
+            "`--merge` takes no plans and no arguments for pytest", "pass them to the jobs"
+        )
 
 
 def reject_conflicts(options: argparse.Namespace) -> None:

@@ -92,6 +92,18 @@ class RunReports:
             manifest.record_unaffected(self.folder, map(_omitted, unaffected))
             self._analysis = _analyze(self.folder)
 
+    def render_empty(self, plans: Sequence[str]) -> None:
+        """Report a run that rightly has no scenario. Raises UsageError."""
+        with self._in_project():
+            manifest.record_not_started(self.folder, plans, "this shard has no scenario")
+            self._analysis = _analyze(self.folder)
+        self.render()
+
+    def record_job(self, job: manifest.Job) -> None:
+        """Raises UsageError."""
+        with self._in_project():
+            manifest.record_job(self.folder, job)
+
     def render(self, gates: GateResults | None = None) -> None:
         """Store the gates, if there are any, and write the reports. Raises UsageError."""
         from planc_runtime.report import render
@@ -151,7 +163,7 @@ def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
 
 def _record_abrupt_end(reports: Path, status: int) -> None:
     """Give the unfinished scenarios the cause, which only the parent of pytest knows."""
-    from planc_runtime.report.results_reader import read_run
+    from planc_runtime.report import read_run
 
     how = f"was killed by {signal_name(-status)}" if status < 0 else f"exited with status {status}"
     for each in read_run(reports).scenarios:

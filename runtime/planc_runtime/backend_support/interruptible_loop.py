@@ -26,7 +26,9 @@ def run(main: Callable[[], Awaitable[T]]) -> T:
         with _woken_by_signals():
             return await main()
 
-    return asyncio.run(woken())
+    # A project's policy may choose uvloop, whose sockets would bypass the test network.
+    with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+        return runner.run(woken())
 
 
 @contextlib.contextmanager

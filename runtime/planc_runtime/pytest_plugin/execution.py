@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import os
 import shlex
-from collections.abc import Generator
-from contextlib import AbstractContextManager, chdir, nullcontext, suppress
+from collections.abc import Generator, Iterator
+from contextlib import AbstractContextManager, chdir, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -46,6 +46,10 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
     is_dry = item.config.getoption("setuponly", False)
     if isinstance(item, pytest.Function) and declaration_of(item) is not None and not is_dry:
         item.stash[_SUMMARY] = None
+        # A module that is imported under a fixture's patches would keep them.
+        import planc_runtime.engine.run
+        import planc_runtime.pytest_plugin.project_patches  # noqa: F401
+
         # The same error recurs in the setup or in the run, where it is reported.
         with suppress(Exception):
             declaration = _imported_declaration(item)
@@ -114,12 +118,63 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     parameters = _parameters(item, declaration)
     try:
         # Commands and planc.yaml are found from the working directory, which `planc run` also sets.
-        with _host_lock(item, options.backend), chdir(plan.root):
+        with (
+            _naming_patches(item, declaration, options.backend),
+            _host_lock(item, options.backend),
+            chdir(plan.root),
+        ):
             summary, _ = run_scenario(declaration, parameters, options, _test(item))
+            item.stash[_SUMMARY] = summary
     except PlancError as error:
-        pytest.fail("\n".join(filter(None, (error.message, error.help))), pytrace=False)
-    item.stash[_SUMMARY] = summary
+        text = "\n".join(filter(None, (error.message, error.help)))
+        raise pytest.fail.Exception(text, pytrace=False) from None
     return summary
+
+
+@contextmanager
+def _naming_patches(
+    item: pytest.Item, declaration: ScenarioDeclaration, backend: str
+) -> Iterator[None]:
+    """Refuse the project's patches that break any scenario, and name those that may break this."""
+    from planc_runtime.backends.catalog import traits_of
+    from planc_runtime.errors import CannotRun, PlancError
+    from planc_runtime.pytest_plugin.project_patches import (
+        require_effects,
+        standard_loop_policy,
+        suspicion,
+    )
+    from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+
+    simulated = traits_of(backend).simulated
+    if backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on:
+        require_effects(simulated=simulated)
+    if simulated or _FOLDER not in item.stash:
+        yield
+        return
+    folder = Path(item.stash[_FOLDER])
+    try:
+        with standard_loop_policy():
+            yield
+    except (Exception, BaseExceptionGroup, pytest.fail.Exception) as error:
+        if isinstance(error, PlancError) or not (note := suspicion()):
+            raise
+        while isinstance(error, BaseExceptionGroup):
+            error = error.exceptions[0]
+        because = _redactor().data(f"{type(error).__name__}: {error}\n{note}")
+        if stored := ScenarioSummary.find(folder):
+            stored.verdict, stored.because = ScenarioVerdict.ERROR, because
+            stored.write(folder)
+        raise CannotRun(because) from None
+    summary = item.stash[_SUMMARY]
+    if (
+        summary
+        and summary.verdict is not ScenarioVerdict.PASSED
+        and summary.skip != "declared"
+        and (note := suspicion())
+    ):
+        summary.remarks.append(note)
+        with suppress(OSError):
+            summary.write(folder)
 
 
 def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:

@@ -48,7 +48,12 @@ _KEY = pytest.StashKey[_Key]()
 class _Choice(StrEnum):
     NOW = "now"
     OTHER_PHASE = "other phase"
+    OTHER_SHARD = "other shard"
     DESELECTED = "deselected"
+
+    @property
+    def is_in_run(self) -> bool:
+        return self in (_Choice.NOW, _Choice.OTHER_PHASE)
 
 
 def request_of(config: pytest.Config) -> SessionRequest:
@@ -110,6 +115,8 @@ class Session:
         # A plug-in may remove tests without calling `pytest_deselected`.
         self._record(items, _Choice.DESELECTED)
         yield
+        if self._request.shard:
+            self._keep_shard(items)
         selected = list(items)
         if tags := self._request.phase_tags:
             from _pytest.mark.expression import Expression
@@ -121,6 +128,22 @@ class Session:
             self._config.hook.pytest_deselected(items=later)
             self._record(later, _Choice.OTHER_PHASE)
 
+    def _keep_shard(self, items: list[pytest.Item]) -> None:
+        tests = {item: self._collected[item.stash[_KEY]] for item in items if _KEY in item.stash}
+        others = {item: test for item, test in tests.items() if self._other_shard(test)}
+        items[:] = [item for item in items if item not in others]
+        self._config.hook.pytest_deselected(items=list(others))
+        self._record(others, _Choice.OTHER_SHARD)
+
+    def _other_shard(self, test: CollectedTest) -> int | None:
+        """Return the shard of a test, unless this session runs that shard."""
+        if not (shard := self._request.shard):
+            return None
+        from planc_runtime.pytest_plugin.shards import shard_of
+
+        number = shard_of(test.plan.key, test.name, shard[1])
+        return None if number == shard[0] else number
+
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         """Tell the controller, which collects nothing, before xdist lets it start the tests."""
@@ -128,7 +151,7 @@ class Session:
         plans = {plan for _, plan in self._collected}
         for test in self._uncollected:
             if test.plan not in plans:
-                self._add(test, _Choice.NOW)
+                self._add(test, _Choice.OTHER_SHARD if self._other_shard(test) else _Choice.NOW)
         path = getattr(self._config, "workerinput", {}).get(_COLLECTED)
         if path is not None and self._collected:
             rows = [
@@ -216,7 +239,7 @@ class Session:
         """Return the plans of the run, including those of later phases, by their directory."""
         found: dict[Path, list[PlanInProject]] = {}
         for (_, plan), choice in self._choices.items():
-            if choice is not _Choice.DESELECTED:
+            if choice.is_in_run:
                 found.setdefault(self.reports_of(plan), []).append(plan)
         return found
 
@@ -350,11 +373,15 @@ class Session:
         rows: dict[object, OmittedScenario] = {}
         for key, test in self._collected.items():
             if self.reports_of(test.plan) == reports:
-                row = rows.setdefault(test.case, OmittedScenario.model_validate(test.fields))
-                if self._choices[key] is not _Choice.DESELECTED:
+                row = rows.setdefault(
+                    (test.case, self._choices[key].is_in_run),
+                    OmittedScenario.model_validate(test.fields),
+                )
+                row.folders.append(self._folder_of(test, request).relative_to(reports).as_posix())
+                if self._choices[key].is_in_run:
                     row.because = _NOT_REACHED
-                    folder = self._folder_of(test, request)
-                    row.folders.append(folder.relative_to(reports).as_posix())
+                elif self._choices[key] is _Choice.OTHER_SHARD:
+                    row.shard = self._other_shard(test)
         record_omitted(reports, rows.values(), later_phase=request.phase > 1)
 
     def _render_reports(self, reports: Path) -> None:

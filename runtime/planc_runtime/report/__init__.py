@@ -9,13 +9,17 @@ from __future__ import annotations
 
 from planc_runtime.report.assemble import Analysis, Assembled, analyze, assemble, render
 from planc_runtime.report.code_coverage import RunCoverage, read_unconverted
+from planc_runtime.report.model import WORST_FIRST
+from planc_runtime.report.results_reader import read_run
 
 __all__ = [
+    "WORST_FIRST",
     "Analysis",
     "Assembled",
     "RunCoverage",
     "analyze",
     "assemble",
+    "read_run",
     "read_unconverted",
     "render",
 ]

@@ -20,7 +20,7 @@ from planc_runtime.report.results_reader import SCENARIOS, read_run
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.json_record import write_record
 from planc_runtime.results.manifest import RUN_COVERAGE
-from planc_runtime.results.quality_gate_results import GateResults, read_gates
+from planc_runtime.results.quality_gate_results import GateResults, GateVerdict, read_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
 
@@ -47,7 +47,15 @@ class Assembled:
 
 def assemble(reports: Path) -> Assembled:
     """Analyze and render a report directory, with the gates that are stored in it."""
-    return render(analyze(reports), read_gates(reports))
+    analysis, gates = analyze(reports), read_gates(reports)
+    job = analysis.run.extent.job if analysis.run.extent else None
+    if gates and job and len(job.scenarios) != (count := len(analysis.run.scenarios)):
+        # The folders of several jobs were copied over each other.
+        for gate in gates.gates:
+            gate.verdict = GateVerdict.INCONCLUSIVE
+            gate.measured = f"evaluated for {len(job.scenarios)} of these {count} results"
+            gate.details = ["`planc run --merge DIR...` evaluates the gates of several jobs"]
+    return render(analysis, gates)
 
 
 def analyze(reports: Path) -> Analysis:

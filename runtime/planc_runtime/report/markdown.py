@@ -163,7 +163,7 @@ def _left_out(run: RunReport) -> list[str]:
     missed = [each for rows in run.missed.values() for each in rows]
     rows = [
         f"- {escape(f'{each.line}  {each.title}')}{_severity(each.severity)}"
-        + (f": {escape(why)}" if (why := each.because or each.spared) else "")
+        + (f": {escape(why)}" if (why := each.reason) else "")
         for each in missed[:LEFT_OUT]
     ]
     more = len(missed) - LEFT_OUT

@@ -136,7 +136,7 @@ class RunReport:
         for row in sorted(
             self.did_not_run, key=lambda r: (not r.because, worst.get(r.severity, 0))
         ):
-            found.setdefault(row.because or row.spared or "not selected", []).append(row)
+            found.setdefault(row.reason or "not selected", []).append(row)
         return found
 
     @cached_property

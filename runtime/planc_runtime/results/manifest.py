@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
 from pydantic import Field
 
@@ -61,8 +62,15 @@ class OmittedScenario(Record):
     """The reason why a selected scenario was not reached. It is empty if it was not selected."""
     spared: str = ""
     """The reason why no change can affect the scenario, if `--changed-since` omitted it."""
+    shard: int | None = None
+    """The other shard to which a selected scenario belongs."""
     folders: list[str] = Field(default_factory=list)
-    """The folders of a selected scenario's runs, relative to the report directory."""
+    """The folders of the scenario's runs, relative to the report directory."""
+
+    @property
+    def reason(self) -> str:
+        """Why it did not run. It is empty if it was not selected."""
+        return self.because or self.spared or (f"in shard {self.shard}" if self.shard else "")
 
     def has_begun(self, reports: Path) -> bool:
         """Return whether every run has a folder, whose summary then replaces this entry."""
@@ -82,6 +90,33 @@ class PhaseSummary(Record):
         return ", ".join(f"{number} {verdict}" for verdict, number in self.counts.items())
 
 
+class Job(Record):
+    """What `planc run --merge` must know about a run. Only a run that finished has it."""
+
+    shard: tuple[int, int] | None = None
+    conditions: dict[str, Any]
+    """The options that influence results."""
+    selection: dict[str, Any]
+    """The options that select scenarios."""
+    backend_chosen: bool
+    plans: dict[str, str]
+    """The digest of each plan, by its path."""
+    tests: str
+    """The digest of the selection that pytest received."""
+    tree: str = ""
+    """The git tree of a shard's commit."""
+    reports: str
+    """The report directory on the job's host."""
+    scenarios: list[str]
+    """The folders of its results."""
+    status: int
+    """The exit status of pytest."""
+    unaffected: bool = False
+    """True if `--changed-since` left nothing to run."""
+    test_errors: list[tuple[str, str, str]] = Field(default_factory=list)
+    wall: float = 0.0
+
+
 class RunManifest(Record):
     version: int = RUN
     plans: list[str] = Field(default_factory=list)
@@ -92,6 +127,12 @@ class RunManifest(Record):
     phases: list[PhaseSummary] = Field(default_factory=list)
     new_baseline: bool = Field(default=False, validation_alias="anew", serialization_alias="anew")
     """True if later runs are compared with this run and no longer with earlier ones."""
+    job: Job | None = None
+
+    def keep_omitted(self, rows: Iterable[OmittedScenario], reports: Path) -> None:
+        """List those of these scenarios that have no result. Other plans have only old results."""
+        plans = set(self.plans)
+        self.did_not_run = [e for e in rows if not (e.plan in plans and e.has_begun(reports))]
 
     def not_reached(self, plan: str | None = None) -> tuple[OmittedScenario, ...]:
         """Return the scenarios that were selected but did not run, of one plan or of all."""
@@ -100,11 +141,14 @@ class RunManifest(Record):
 
 def omission_totals(rows: Iterable[OmittedScenario]) -> list[str]:
     """Count omitted scenarios by cause, so that a selection does not look like an aborted run."""
-    counts = Counter(
-        DID_NOT_RUN if row.because else "not affected" if row.spared else "not selected"
-        for row in rows
-    )
+    counts = Counter(map(_cause, rows))
     return [f"{number} {cause}" for cause, number in sorted(counts.items())]
+
+
+def _cause(row: OmittedScenario) -> str:
+    if row.shard:
+        return "in other shards"
+    return DID_NOT_RUN if row.because else "not affected" if row.spared else "not selected"
 
 
 def read_manifest(reports: Path) -> RunManifest | None:
@@ -112,7 +156,7 @@ def read_manifest(reports: Path) -> RunManifest | None:
     manifest = find_record(reports / FILE_NAME, RunManifest, RUN)
     if manifest is not None:
         # A session that was killed leaves the list with which it began.
-        manifest.did_not_run = [row for row in manifest.did_not_run if not row.has_begun(reports)]
+        manifest.keep_omitted(manifest.did_not_run, reports)
     return manifest
 
 
@@ -163,7 +207,7 @@ def record_omitted(
     if later_phase:
         before = {(row.plan, row.line, row.title) for row in manifest.did_not_run}
         rows = [row for row in rows if (row.plan, row.line, row.title) in before]
-    manifest.did_not_run = [row for row in rows if not row.has_begun(reports)]
+    manifest.keep_omitted(rows, reports)
     write_manifest(reports, manifest)
     if added := {row.plan for row in rows if row.because} - set(manifest.plans):
         continue_run(reports, added)
@@ -187,6 +231,13 @@ def record_phases(reports: Path, phases: Iterable[PhaseSummary], stop_reason: st
     for row in manifest.not_reached():
         row.because = stop_reason or row.because
     write_manifest(reports, manifest)
+
+
+def record_job(reports: Path, job: Job) -> None:
+    """Mark the last run as finished, and so as fit for a merge."""
+    if (manifest := read_manifest(reports)) is not None:
+        manifest.job = job
+        write_manifest(reports, manifest)
 
 
 def record_not_started(reports: Path, plans: Iterable[str], reason: str) -> None:

@@ -86,11 +86,16 @@ def _copy_plan(source: Path, target: Path, plan: str) -> None:
                 shutil.copytree(old, new, symlinks=True, copy_function=_link_or_copy)
             else:
                 _link_or_copy(old, new)
-    for name in _FILES_WITH_PATHS:
-        for path in (target / plan).glob(f"scenarios/*/{name}"):
-            text = path.read_text(encoding="utf-8", errors="surrogateescape")
-            if (relocated := text.replace(f"/{source.name}/", "/")) != text:
-                write_whole(path, relocated)
+    for scenario in (target / plan).glob("scenarios/*"):
+        relocate_paths(scenario, f"/{source.name}/", "/")
+
+
+def relocate_paths(scenario: Path, old: str, new: str) -> None:
+    """Update the paths in the files of a scenario whose folder was copied. Raises OSError."""
+    for path in filter(Path.is_file, (scenario / name for name in _FILES_WITH_PATHS)):
+        text = path.read_text(encoding="utf-8", errors="surrogateescape")
+        if (relocated := text.replace(old, new)) != text:
+            write_whole(path, relocated)
 
 
 def _link_or_copy(old: str | Path, new: str | Path) -> None:

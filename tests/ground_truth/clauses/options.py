@@ -107,6 +107,8 @@ ELSEWHERE = {
     "--new-baseline": "gates/test_trend.py",
     "--output-format": "cli/test_main.py",
     "--pdb": "cli/test_debugger.py",
+    "--merge": "cli/test_shards.py",
+    "--shard": "cli/test_shards.py",
     "--shrink": "hunt/test_shrink_run.py",
     "--watch": "cli/test_watch.py",
     "-n": "runtime/pytest_plugin/test_exclusive_lock.py",

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli import engine_options, kubernetes_options
 from planc.cli.console import print_line, rich_console, text_width
+from planc.cli.job_options import describe_job, plan_digests, restore_options
 from planc.cli.output import verdicts
 from planc.cli.output.diagnostics import compile_plans
 from planc.cli.output.exit_reason import show_exit_reason
@@ -25,12 +26,13 @@ from planc.cli.run_options import (
     pytest_options,
     real_time_concurrency,
     reject_conflicts,
+    reject_job_conflicts,
     run_parser,
     split,
 )
 from planc.cli.run_profiles import choose, complete, gates_of
 from planc.errors import UsageError
-from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE
+from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.gates.evaluation import evaluate, exit_status
 from planc.gates.input_collection import GateInputs, collect_inputs
 from planc.project.project import Compiled, Project, key_of
@@ -54,7 +56,7 @@ from planc.runner.stack_backend import (
     unavailable_stacks,
 )
 from planc.runner.stale_junit_cleanup import remove_stale_junit
-from planc_runtime.results.quality_gate_results import GateResults
+from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
 from planc_vocabulary.platform_support import with_backend
 from planc_vocabulary.report_dir_lock import ReportDir
 
@@ -81,6 +83,9 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if "--pdb" in extra:
         options.pdb = True
         extra.remove("--pdb")
+    reject_job_conflicts(options, extra)
+    if options.merge:
+        return _merge(options)
     paths = without_tests(options.paths)
     project = Project.of(paths)
     profile = choose(project.config, options.profile)
@@ -110,9 +115,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         reject_conflicts(options)
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
-    gates, catalogue = gates_of(project.config, profile), read_catalogue(project)
-    if options.fail_on_unavailable:
-        gates = gates.model_copy(update={"unavailable_rate": 0.0})
+    gates, catalogue = _gates(options, project), read_catalogue(project)
     place = _place(options, selection)
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
@@ -137,6 +140,36 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
 
 
+def _gates(options: argparse.Namespace, project: Project) -> Gates:
+    gates = gates_of(project.config, choose(project.config, options.profile))
+    return gates.model_copy(update={"unavailable_rate": 0.0} if options.fail_on_unavailable else {})
+
+
+def _merge(options: argparse.Namespace) -> int:
+    """Conclude a run whose scenarios ran in other jobs."""
+    from planc.runner.job_merge import merge_jobs, read_jobs, require_plans
+
+    project = Project.of([])
+    reports = project.reports(options.reports)
+    parts = read_jobs(options.merge, reports)
+    jobs = [each.job for each in parts]
+    restore_options(options, jobs[0])
+    sources = sorted({project.root / source for job in jobs for source in job.plans})
+    paths = [str(each) for each in sources if each.is_file()]
+    if (compiled := compile_plans(project, paths, options.output_format)) is None:
+        return FINDINGS
+    require_plans(parts, plan_digests(compiled))
+    gates, catalogue = _gates(options, project), read_catalogue(project)
+    with lock_or_side_dir(reports) as directory:
+        options.report_dir = directory
+        run = _Run(options, (), project, compiled, Selection(compiled), directory)
+        result = merge_jobs(parts, directory.folder)
+        if not result.started and any(job.unaffected for job in jobs):
+            return run.report_unaffected(gates)
+        run.analyze(result)
+        return run.conclude(result, gates, catalogue)
+
+
 @dataclass
 class _Run:
     """One invocation, from the locked report directory to the exit status."""
@@ -159,6 +192,7 @@ class _Run:
             root=self.project.root,
             modules=self.selection.compiled.modules,
             only=self.selection.only,
+            shard=options.shard,
             reports=self.directory.folder,
             lock_fd=self.directory.lock,
             # The reports are rendered here, after the gates have been evaluated.
@@ -202,8 +236,21 @@ class _Run:
         if only_unaffected:
             print("none of the affected scenarios is selected")
             return self.report_unaffected(config)
+        is_orderly = not (result.interrupted or result.progress.error)
+        if options.shard and result.status == NO_TESTS and is_orderly:
+            self.reports.render_empty([plan.key for plan in self.selection.compiled.plans])
+            self._record_job(result)
+            return CLEAN
+        return self.conclude(result, config, catalogue, command)
+
+    def conclude(
+        self, result: RunResult, config: Gates, catalogue: Collection[str] | None, command: str = ""
+    ) -> int:
+        """Evaluate the gates of an analyzed run, report it and return its exit status."""
+        options = self.options
         gates, inputs = self._check_gates_and_render(result, config, catalogue)
         status = self.show(result)
+        self._record_job(result)
         cores = os.cpu_count() or 1
         if note := verdicts.crowding(result.outcomes, real_time_concurrency(options), cores):
             print(note)
@@ -216,12 +263,29 @@ class _Run:
                 print(line, flush=True)
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, status)
+        if options.shard and status == SKIPPED:
+            status = CLEAN
         if result.progress.test_errors:
             # No gate excuses a test that is not a scenario, because no rate counts it.
             status = FINDINGS
         final = self._status_with_stacks(result, config, status)
         further = ["the Compose scenarios did not run"] if final != status else []
         return show_exit_reason(final, self.reports.folder, gates, result, further)
+
+    def _record_job(self, result: RunResult | None) -> None:
+        job = describe_job(
+            self.options,
+            self.project.root,
+            self.reports.folder,
+            self.compiled,
+            self.selection,
+            result,
+        )
+        self.reports.record_job(job)
+        if job.shard:
+            number, count = job.shard
+            state = "is a part of the run" if job.scenarios else "has no scenario"
+            print(f"shard {number}/{count} {state}; `planc run --merge` evaluates the gates")
 
     def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
         """Return the exit status of a run in which a Compose stack may not have been tested."""
@@ -272,6 +336,7 @@ class _Run:
         config = type(config)(weakening=config.weakening)
         gates, inputs = self._check_gates((), config)
         self.reports.render(gates)
+        self._record_job(None)
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, CLEAN)
         return show_exit_reason(status, self.reports.folder, gates)
@@ -302,6 +367,10 @@ class _Run:
         config: Gates,
         catalogue: Collection[str] | None = None,
     ) -> tuple[GateResults, GateInputs]:
+        if self.options.shard:
+            from planc.gates.shard_gates import without_tolerance
+
+            config = without_tolerance(config)
         inputs = collect_inputs(
             config,
             outcomes,
@@ -312,7 +381,10 @@ class _Run:
             catalogue=catalogue,
             coverage=self.reports.coverage.total if self.reports.coverage else None,
         )
-        return GateResults(profile=self.options.profile, gates=evaluate(config, inputs)), inputs
+        gates = evaluate(config, inputs)
+        if self.options.shard:
+            gates = [each for each in gates if each.verdict is GateVerdict.FAILED]
+        return GateResults(profile=self.options.profile, gates=gates), inputs
 
     def _check_gates_and_render(
         self, result: RunResult, config: Gates, catalogue: Collection[str] | None = None

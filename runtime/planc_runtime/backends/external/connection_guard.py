@@ -53,7 +53,7 @@ class ConnectionGuard:
     def run(self, hosts: AllowedHosts, main: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Run a coroutine under the guard. Ctrl-C cancels it once, and then waits for its end."""
         self._filter.hosts = hosts
-        loop = asyncio.new_event_loop()
+        loop = asyncio.SelectorEventLoop()  # The sockets of uvloop raise no audit events.
         interrupted: asyncio.Future[None] = loop.create_future()
 
         async def cancellable() -> T:

@@ -1,0 +1,86 @@
+"""The options of `planc run` as a job records them, and as `--merge` restores them."""
+
+from __future__ import annotations
+
+import hashlib
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from planc.errors import UsageError, flag_of
+from planc.runner.result import NO_TESTS
+from planc_runtime.results.manifest import Job
+
+if TYPE_CHECKING:
+    import argparse
+
+    from planc.project.project import Compiled
+    from planc.runner.result import RunResult
+    from planc.runner.selection import Selection
+
+_CONDITIONS = (
+    "profile", "on", "seed", "simulator", "repeat", "stretch", "plant", "control", "coverage",
+    "fail_on_unavailable",
+)  # fmt: skip
+_SELECTION = ("k", "m", "severity", "changed_since", "phases")
+
+
+def describe_job(
+    options: argparse.Namespace,
+    root: Path,
+    reports: Path,
+    compiled: Compiled,
+    selection: Selection,
+    result: RunResult | None,
+) -> Job:
+    """Describe a finished run. `result` is None if no change affected any scenario."""
+    tests = sorted([*selection.only, *(plan.source for plan in selection.compiled.plans)])
+    errors = result.progress.test_errors if result else ()
+    return Job(
+        shard=options.shard,
+        conditions={name: getattr(options, name) for name in _CONDITIONS},
+        selection={name: getattr(options, name) for name in _SELECTION},
+        backend_chosen=options.backend_chosen,
+        plans=plan_digests(compiled),
+        tests=_digest("\n".join(tests)),
+        tree=_git_tree(root) if options.shard else "",
+        reports=str(reports),
+        scenarios=sorted(each.folder for each in result.outcomes) if result else [],
+        status=result.status if result else NO_TESTS,
+        unaffected=result is None,
+        test_errors=[(each.id, each.phase, each.text) for each in errors],
+        wall=result.wall if result else 0.0,
+    )
+
+
+def restore_options(options: argparse.Namespace, job: Job) -> None:
+    """Take over the options of the jobs. Raises UsageError if a typed option contradicts them."""
+    options.backend_chosen = job.backend_chosen
+    is_strict = options.fail_on_unavailable or job.conditions.get("fail_on_unavailable")
+    recorded = job.conditions | job.selection | {"fail_on_unavailable": bool(is_strict)}
+    for name in (*_CONDITIONS, *_SELECTION):
+        typed = getattr(options, name)
+        if typed is not None and typed is not False and typed != recorded.get(name):
+            raise UsageError(
+                f"the jobs did not run with this `{flag_of(name)}`",
+                "pass it to the jobs; `--merge` takes their options",
+            )
+        setattr(options, name, recorded.get(name))
+
+
+def plan_digests(compiled: Compiled) -> dict[str, str]:
+    """Identify each plan by its module, which includes what it uses and has no absolute path."""
+    return {plan.source: _digest(plan.module.read_text("utf-8")) for plan in compiled.plans}
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:16]
+
+
+def _git_tree(root: Path) -> str:
+    from planc.diff.git_process import run_git
+
+    with suppress(OSError):
+        found = run_git(root, ("rev-parse", "--quiet", "--verify", "HEAD^{tree}"))
+        return found.stdout.decode().strip()
+    return ""
