@@ -44,12 +44,13 @@ def this_compiler() -> str:
 
 
 def compiler_hash() -> str:
-    """Hash the paths, sizes and modification times of the installed compiler and grammar files."""
+    """Hash the paths, sizes and modification times of the compiler, grammar and vocabulary."""
     import planc
     import planc_grammar
+    import planc_vocabulary
 
     digest = blake2b(digest_size=16)
-    for package in (planc, planc_grammar):
+    for package in (planc, planc_grammar, planc_vocabulary):
         for root in package.__path__:
             for line in _files(root):
                 digest.update(line)
@@ -78,6 +79,7 @@ class Inputs:
     def __init__(self, root: str) -> None:
         self.root = root
         self._found: dict[str, tuple[bytes, str] | None] = {}
+        self._folders: dict[str, str] = {}
 
     def _read(self, path: str) -> tuple[bytes, str] | None:
         if path not in self._found:
@@ -101,7 +103,13 @@ class Inputs:
 
     def place(self, path: str) -> str:
         """Return the absolute path with symbolic links resolved."""
-        return os.path.realpath(locate(self.root, path))
+        whole = locate(self.root, path)
+        folder, name = os.path.split(whole)
+        if name in ("", os.curdir, os.pardir) or os.path.islink(whole):
+            return os.path.realpath(whole)
+        if folder not in self._folders:
+            self._folders[folder] = os.path.realpath(folder)
+        return os.path.join(self._folders[folder], name)
 
 
 class Entry:
@@ -131,6 +139,8 @@ class Cache:
         self.folder = os.path.join(inputs.root, FOLDER)
         self.inputs = inputs
         self.compiler = this_compiler()
+        self._checked: dict[str, bool] = {}
+        """Most lines are in many entries, because plans share libraries and settings."""
 
     def _path(self, plan: str) -> str:
         return os.path.join(self.folder, content_hash(os.fsencode(plan)))
@@ -151,7 +161,9 @@ class Cache:
         return Entry(state, text)
 
     def _is_current(self, line: str) -> bool:
-        return line == self._line(_path_in(line))
+        if line not in self._checked:
+            self._checked[line] = line == self._line(_path_in(line))
+        return self._checked[line]
 
     def _line(self, path: str) -> str:
         """Describe the current state of a file. Paths are hex-encoded because they can contain

@@ -18,6 +18,7 @@ import tempfile
 import warnings
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from fnmatch import fnmatch
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -29,6 +30,7 @@ from planc_vocabulary.module_header import generated_from
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result
+    from planc.pytest_discovery import Projects
 
 SUFFIX = ".plan"
 MODULES = os.path.join(".planc", "modules")
@@ -39,6 +41,9 @@ _STARTED_BY_PLANC = "planc_request"
 """The option that is set if a planc command has just compiled the modules of the session."""
 _REPORTED = pytest.StashKey[dict[Path, Path]]()
 """The file whose collection reported the errors of a plan, by the plan's path."""
+_PROJECTS: pytest.StashKey[Projects | None] = pytest.StashKey()
+_MODULES: pytest.StashKey[dict[Path, ModuleOfPlan]] = pytest.StashKey()
+"""The modules that have been collected, by the path of their plan."""
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -57,14 +62,34 @@ def pytest_collection(session: pytest.Session) -> None:
             config.args.append(str(folder))
 
 
-def pytest_ignore_collect(collection_path: Path) -> bool | None:
-    is_module = collection_path.match("test_*.py") and generated_from(collection_path) is not None
-    is_ours = is_module or collection_path.suffix == SUFFIX
-    if not is_ours or not collection_path.is_file():
-        return None
-    from planc.pytest_discovery import is_foreign
+def _projects(config: pytest.Config) -> Projects:
+    if (projects := config.stash.get(_PROJECTS, None)) is None:
+        from planc.pytest_discovery import Projects
 
-    return is_foreign(collection_path) or None
+        projects = config.stash[_PROJECTS] = Projects()
+    return projects
+
+
+def pytest_collectstart(collector: pytest.Collector) -> None:
+    """Read the projects again after a conftest.py or a test module, which may write their files."""
+    if not isinstance(collector, _Compiled):
+        collector.config.stash[_PROJECTS] = None
+    if isinstance(collector, pytest.Session):
+        collector.stash[_MODULES] = {}
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if isinstance(item.parent, ModuleOfPlan):
+        item.parent.left_out -= 1
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    is_ours = collection_path.suffix == SUFFIX or (
+        fnmatch(collection_path.name, "test_*.py") and generated_from(collection_path) is not None
+    )
+    if is_ours and _projects(config).is_foreign(collection_path):
+        return collection_path.is_file() or None
+    return None
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -100,16 +125,23 @@ class _Compiled(pytest.Module):
         raise NotImplementedError
 
     def _compile_plan(self, plan: Path, root: Path) -> Result:
-        from planc import pipeline
         from planc.config import ConfigError
 
         try:
-            return pipeline.compile([plan], root=root)
+            return _projects(self.config).compilation(root).results([plan])
         except ConfigError as error:
             raise self.CollectError(str(error)) from None
 
     def _getobj(self) -> ModuleType:
-        return load_module(self._compile(), self.config)
+        # A fixture or an earlier test may have changed the plan since its collection.
+        self.config.stash[_PROJECTS] = None
+        result = self._compile()
+        return self._load(result, _stale_modules(result))
+
+    def _load(self, result: Result, stale: list[PlanResult]) -> ModuleType:
+        """Import the module of a compiled plan, using the project's copy if it is up to date."""
+        folder = _current_modules(result, self.config) if stale else result.root
+        return _import(Path(folder, result.plans[0].output))
 
     def _is_valid(self, result: Result, advice: str = "") -> bool:
         """Raise the errors of a plan, once for the plan and its module together."""
@@ -126,6 +158,8 @@ class ModuleOfPlan(_Compiled):
 
     root: Path | None
     source: str
+    left_out = 0
+    """The number of its tests that the session has not taken."""
 
     def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
         if self.root is None:
@@ -142,7 +176,11 @@ class ModuleOfPlan(_Compiled):
                 f"`{stale[0].output}` is out of date, so the current `{self.source}` runs "
                 "instead; `planc compile` updates the module"
             )
-        yield from super().collect()
+        self.obj = self._load(result, stale)
+        tests = list(super().collect())
+        self.left_out = len(tests)
+        self.session.stash.setdefault(_MODULES, {})[self.root / self.source] = self
+        yield from tests
 
     def _compile(self) -> Result:
         assert self.root is not None
@@ -188,20 +226,26 @@ class PlanFile(_Compiled):
     _fixtures: Any = None
 
     def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
+        module = self.session.stash.get(_MODULES, {}).get(self.path)
+        if module is not None and not module.left_out:
+            # The runtime's plug-in would remove all of these tests as copies.
+            return
         result = self._compile()
         if not self._is_valid(result):
             return
         index = result.plans[0].index
-        for row in index["scenarios"] if index else ():
+        rows = index["scenarios"] if index else ()
+        if any(row["parameters"] or self._repeats() for row in rows):
+            self.obj = self._load(result, _stale_modules(result))
+        for row in rows:
             if row["parameters"] or self._repeats():
                 yield from self._genfunctions(row["test"], getattr(self.obj, row["test"]))
             else:
                 yield Scenario.of(self, index or {}, row)
 
     def _compile(self) -> Result:
-        from planc.pytest_discovery import root_of
-
-        return self._compile_plan(self.path, root_of(self.path))
+        root = _projects(self.config).root_of_folder(self.path.parent)
+        return self._compile_plan(self.path, root)
 
     def fixtures_for(self, function: Callable[[], None]) -> Any:
         """Return pytest's fixture information, which all parameterless functions share."""
@@ -281,9 +325,7 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
 # --- modules ------------------------------------------------------------------------------------
 
 
-def load_module(result: Result, config: pytest.Config) -> ModuleType:
-    """Import the module of a compiled plan, using the project's copy if it is up to date."""
-    path = _current_modules(result, config) / result.plans[0].output
+def _import(path: Path) -> ModuleType:
     name = f"planc_plans.{path.stem}_{abs(hash(str(path))):x}"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
@@ -296,8 +338,6 @@ def load_module(result: Result, config: pytest.Config) -> ModuleType:
 
 def _current_modules(result: Result, config: pytest.Config) -> Path:
     """Return a folder with the module and its libraries, up to date and at their usual paths."""
-    if not _stale_modules(result):
-        return Path(result.root)
     try:
         return _write_modules(result, Path(result.root, MODULES))
     except OSError:
@@ -308,7 +348,7 @@ def _current_modules(result: Result, config: pytest.Config) -> Path:
 
 
 def _stale_modules(result: Result) -> list[PlanResult]:
-    return [each for each in result.modules if _read(Path(result.root, each.output)) != each.text]
+    return [each for each in result.modules if _read(f"{result.root}/{each.output}") != each.text]
 
 
 def _write_modules(result: Result, folder: Path) -> Path:
@@ -323,9 +363,10 @@ def _write_modules(result: Result, folder: Path) -> Path:
     return folder
 
 
-def _read(path: Path) -> str | None:
+def _read(path: str | Path) -> str | None:
     try:
-        return path.read_text("utf-8-sig")
+        with open(path, encoding="utf-8-sig") as file:
+            return file.read()
     except (OSError, UnicodeDecodeError):
         return None
 

@@ -2,15 +2,47 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterator
+from enum import Enum, auto
+from functools import cache
 from pathlib import Path
 
 from planc.config import CONFIGS, MARKERS, Config, ConfigError, find_root, load_config
+from planc.pipeline.compiler import Compilation
 from planc.pipeline.plan_discovery import SUFFIX, plans_below
 from planc_vocabulary.output_folders import is_report_directory
 
 _HEADER = re.compile(rb'^(\xef\xbb\xbf)?[ \t]*(plan|library|scenario)[ \t]+"', re.MULTILINE)
+
+
+class Projects:
+    """The projects of a collection, which would otherwise read them again for each of its files."""
+
+    def __init__(self) -> None:
+        self.root_of_folder = cache(_root_of_folder)
+        self.compilation = cache(lambda root: Compilation(str(root)))
+        self._trust_in = cache(_trust_in)
+
+    def is_foreign(self, path: Path) -> bool:
+        """Return whether a file is a copy in a report, or a .plan file of another tool."""
+        trust = self._trust_in(path.parent)
+        if trust is _Trust.BY_CONTENT:
+            return path.suffix == SUFFIX and not _is_plan(path)
+        return trust is _Trust.NONE
+
+
+class _Trust(Enum):
+    """Which plans and modules of a folder are tests."""
+
+    ALL = auto()
+    BY_CONTENT = auto()
+    NONE = auto()
+
+
+def _root_of_folder(folder: Path) -> Path:
+    return root_of(folder / f"any{SUFFIX}")
 
 
 def root_of(path: Path) -> Path:
@@ -25,7 +57,7 @@ def root_of(path: Path) -> Path:
 def root_with_plan(module: Path, source: str) -> Path | None:
     """Return the root of the project that has a module's plan, or None if the plan is absent."""
     for folder in module.parents:
-        if (folder / source).is_file():
+        if os.path.isfile(os.path.join(folder, source)):
             return folder
         # An outer project may have a plan of the same name.
         if _has_any(folder, CONFIGS):
@@ -48,17 +80,16 @@ def is_orphan(module: Path, source: str) -> bool:
     return False
 
 
-def is_foreign(path: Path) -> bool:
-    """Return whether a plan or a module is a copy in a report, or a .plan file of another tool."""
-    root = root_of(path)
+def _trust_in(folder: Path) -> _Trust:
+    root = _root_of_folder(folder)
     config = _config_of(root)
-    if any(path.is_relative_to(root / own) for own in (config.plans, config.generated)):
+    if any(folder.is_relative_to(root / own) for own in (config.plans, config.generated)):
         # Terraform also writes .plan files.
-        return not _has_any(root, CONFIGS) and path.suffix == SUFFIX and not _is_plan(path)
-    between = (each for each in path.parents if each != root and each.is_relative_to(root))
+        return _Trust.ALL if _has_any(root, CONFIGS) else _Trust.BY_CONTENT
+    between = (each for each in (folder, *folder.parents) if root in each.parents)
     if any(each == root / config.reports or is_report_directory(each) for each in between):
-        return True
-    return path.suffix == SUFFIX and not _is_plan(path)
+        return _Trust.NONE
+    return _Trust.BY_CONTENT
 
 
 def omitted_plan_folders(rootdir: Path, testpaths: list[Path]) -> Iterator[Path]:
@@ -92,4 +123,4 @@ def _config_of(root: Path) -> Config:
 
 
 def _has_any(folder: Path, names: tuple[str, ...]) -> bool:
-    return any((folder / name).exists() for name in names)
+    return any(os.path.exists(os.path.join(folder, name)) for name in names)

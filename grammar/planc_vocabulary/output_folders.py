@@ -26,7 +26,7 @@ def is_private_folder(folder: Path) -> bool:
 
 
 def is_in_scenario_folder(path: Path) -> bool:
-    return any(map(_is_scenario_folder, (path, *path.parents)))
+    return "scenarios" in path.parts and any(map(_is_scenario_folder, (path, *path.parents)))
 
 
 def _is_scenario_folder(folder: Path) -> bool:

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_right
+from functools import lru_cache
 
 _SAME_LINE = "# ^"
 _QUOTE = re.compile(r"# (?:\+(?P<skip>\d+))?> (?P<text>.*)")
@@ -31,6 +32,15 @@ def quoted_text(mark: str) -> str | None:
     """Return the text in a mark, or None if the mark refers to the previous one."""
     match = _QUOTE.fullmatch(mark)
     return match["text"] if match else None
+
+
+def only_line_of(mark: str, lines: list[str]) -> int | None:
+    """Return the line of a mark if only one line has its text, so that no cursor is needed."""
+    text = quoted_text(mark)
+    if text is None or not (word := text.partition(" ")[0]).isalpha():
+        return None
+    numbers = [n for n, line in enumerate(lines, 1) if word in line and _quote(line) == text]
+    return numbers[0] if len(numbers) == 1 else None
 
 
 class PlanCursor:
@@ -66,6 +76,7 @@ class PlanCursor:
         return self._line
 
 
+@lru_cache(maxsize=256)
 def _quote(line: str) -> str:
     """Return the start of a line without its comment and its alignment, which mean nothing."""
     code = _BEFORE_COMMENT.match(line[: _LONGEST * 20])

@@ -12,7 +12,7 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, fields
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 REQUEST_OPTION = "--planc-request"
 ONCE_OPTION = "--once"
@@ -23,6 +23,15 @@ ANY_CHECK = 0
 """The value of `stop_at` that ends a scenario at its first violation, including an exit."""
 _PREFIX = "planc_"
 """The prefix of the attributes of `config.option` that hold the fields."""
+
+
+class IndexedTest(TypedDict):
+    """What the compiler knows of a scenario's only test."""
+
+    name: str
+    tags: list[str]
+    fields: dict[str, str]
+    """The fields with which the reports list it as not selected."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -59,6 +68,8 @@ class SessionRequest:
     """An expression over tags that selects this phase's share of the selected scenarios."""
     render_reports: bool = True
     """False if the caller renders the reports itself, or does not need them."""
+    index: Mapping[str, list[IndexedTest]] | None = None
+    """All modules of the session, each with its tests, or with none if only pytest knows them."""
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
     stop_at: int | None = None

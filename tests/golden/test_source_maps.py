@@ -11,7 +11,8 @@ from unittest import mock
 import pytest
 
 from planc import pipeline
-from planc_runtime.plan.sourcemap import module_map
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import locate, module_map
 
 CASES = Path(__file__).parent / "cases"
 MODULES = sorted(CASES.glob("*/generated/**/*.py"))
@@ -43,3 +44,11 @@ def test_every_line_is_found(module: Path) -> None:
             checked += 1
     assert checked > 0
     assert not found.unresolved
+
+
+def test_the_line_of_a_scenario_is_that_of_the_map() -> None:
+    for module in MODULES:
+        found = module_map(str(module))
+        for number, line in enumerate(module.read_text("utf-8").split("\n"), 1):
+            if line.startswith("@") and (mark := found.comment_for(number)):
+                assert locate(SourceLocation(str(module), number), found.source).number == mark[1]

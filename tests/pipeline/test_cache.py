@@ -188,3 +188,13 @@ def _source_roots() -> list[str]:
     import planc_grammar
 
     return [str(Path(package.__path__[0]).parent) for package in (planc, planc_grammar)]
+
+
+@pytest.mark.parametrize("package", ["planc", "planc_grammar", "planc_vocabulary"])
+def test_every_package_of_the_compiler_is_in_its_hash(
+    package: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(f"{package}.__path__", [str(tmp_path)])
+    before = cache.compiler_hash()
+    (tmp_path / "table.py").touch()
+    assert cache.compiler_hash() != before

@@ -61,28 +61,49 @@ def _results(
 ) -> Result:
     paths = list(paths)
     root = os.path.abspath(root) if root is not None else find_root(paths[0] if paths else ".")
-    config = load_config(root)
-    inputs = Inputs(root)
-    plan_cache = Cache(inputs) if cache else None
-    plans, path_errors = find_plans(root, config, paths)
+    return Compilation(root, cache=cache, modules=modules).results(paths, on, machine)
 
-    build: Build | None = None
 
-    def one(plan: str) -> PlanResult:
-        nonlocal build
-        entry = plan_cache.get(plan) if plan_cache else None
-        if entry is None or (modules and not entry.complete):
-            build = build or _new_build(inputs, plan_cache, config)
-            entry = build.plan(plan, modules=modules)
-        return PlanResult(plan, config, entry)
+class Compilation:
+    """A project's results at one moment. It reads each file once, and so sees no later edit."""
 
-    results = [one(plan) for plan in plans]
-    project_errors = [*path_errors, *_clashes(results)]
-    if on:
-        from planc.pipeline.backend_checks import check_backends
+    def __init__(self, root: str, *, cache: bool = True, modules: bool = True) -> None:
+        self.root = root
+        self.config = load_config(root)
+        self._modules = modules
+        self._inputs = Inputs(root)
+        self._cache = Cache(self._inputs) if cache else None
+        self._cached: dict[str, PlanResult] = {}
 
-        project_errors += check_backends(root, config, results, on, machine)
-    return Result(root, config, results, project_errors, one if modules else None)
+    def results(
+        self, paths: Paths, on: Sequence[str] = (), machine: HostProbe | None = None
+    ) -> Result:
+        root, config = self.root, self.config
+        plans, path_errors = find_plans(root, config, list(paths))
+        build: Build | None = None
+
+        def one(plan: str) -> PlanResult:
+            nonlocal build
+            if found := self._from_cache(plan):
+                return found
+            build = build or _new_build(self._inputs, self._cache, config)
+            return PlanResult(plan, config, build.plan(plan, modules=self._modules))
+
+        results = [one(plan) for plan in plans]
+        project_errors = [*path_errors, *_clashes(results)]
+        if on:
+            from planc.pipeline.backend_checks import check_backends
+
+            project_errors += check_backends(root, config, results, on, machine)
+        return Result(root, config, results, project_errors, one if self._modules else None)
+
+    def _from_cache(self, plan: str) -> PlanResult | None:
+        if plan not in self._cached:
+            entry = self._cache.get(plan) if self._cache else None
+            if entry is None or (self._modules and not entry.complete):
+                return None
+            self._cached[plan] = PlanResult(plan, self.config, entry)
+        return self._cached[plan]
 
 
 def _new_build(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:

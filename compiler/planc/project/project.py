@@ -39,6 +39,8 @@ class CompiledScenario:
     """Whether it starts a Compose stack."""
     known_bug: str = ""
     """The reason of its `xfail`."""
+    has_fixed_names: bool = False
+    """Whether it is one test, whose name and title depend on no value."""
 
 
 @dataclass(frozen=True)
@@ -197,6 +199,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             system=_system(row["services"]),
             has_stack=bool(row.get("stacks")),
             known_bug=row.get("known_bug", ""),
+            has_fixed_names=not row["parameters"] and "{" not in row["title"],
         )
         for row in index["scenarios"]
     )

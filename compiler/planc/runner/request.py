@@ -63,4 +63,7 @@ class RunRequest(SessionRequest):
             options += ["-c", os.devnull, "--rootdir=.", "--noconftest"]
         # The paths are relative, because pytest may read a part of the root's path as a test name.
         modules = [relative_path(module, self.root) for module in self.modules]
+        if self.index:
+            # pytest looks for its settings above each path, and the session adds the other modules.
+            modules = list({os.path.dirname(each): each for each in modules}.values())
         return [*options, *modules, *self.pytest_args]

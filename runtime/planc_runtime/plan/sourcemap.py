@@ -15,6 +15,7 @@ from __future__ import annotations
 import ast
 import io
 import linecache
+import os
 import posixpath
 import re
 import tokenize
@@ -102,11 +103,34 @@ def locate(location: SourceLocation, plan: str = "") -> PlanLine:
     `plan` is the path that the module declares as `source=`, and other plan files are relative to
     it. If there is no source comment, the module's own line is returned.
     """
+    if header := _scenario_header(location, plan):
+        return header
     found = module_map(location.file).comment_for(location.line)
     if found is None:
         text = linecache.getline(location.file, location.line).strip()
         return PlanLine(Path(location.file).name, location.line, text)
     return _line(location, plan, found)
+
+
+def _scenario_header(location: SourceLocation, plan: str) -> PlanLine | None:
+    """Return the line of a scenario's decorator, or None if it takes the map to find it.
+
+    A session lists the line of every scenario, and a map costs ten times its module's import.
+    """
+    code = linecache.getlines(location.file)
+    if not 1 < location.line <= len(code):
+        return None
+    mark, statement = code[location.line - 2 : location.line]
+    if not statement.startswith("@") or source_in(code[0]) != plan:
+        return None
+    lines = linecache.getlines(_plan_file(location.file, plan))
+    number = source_marks.only_line_of(mark.rstrip(), lines)
+    return PlanLine(posixpath.basename(plan), number, lines[number - 1].strip()) if number else None
+
+
+@lru_cache(maxsize=1)
+def _plan_file(module: str, plan: str) -> str:
+    return bundled_libraries.locate(project_root(Path(module), plan), plan)
 
 
 def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> PlanLine:
@@ -206,7 +230,7 @@ def _is_comment_line(token: tokenize.TokenInfo) -> bool:
 
 def _read_plan(module: Path, source: str) -> str:
     try:
-        path = bundled_libraries.locate(project_root(module, source), source) if source else ""
+        path = _plan_file(str(module), source) if source else ""
         return Path(path).read_text("utf-8-sig", "replace")
     except OSError:
         return ""
@@ -270,18 +294,20 @@ def find_plan(module: Path, plan: str, file: str) -> Path | None:
     return next((f / file for f in folders if (f / file).is_file()), None)
 
 
-@lru_cache(maxsize=256)
+@lru_cache(maxsize=16384)
 def project_root(module: Path, plan: str) -> Path:
     """Return the root of the project that a module belongs to.
 
     That is the ancestor of the module, or else of the working directory, that contains the plan.
     The search ends at a planc.yaml, because an outer project may have a plan of the same name.
     """
-    ancestors, cwd = module.absolute().parents, Path.cwd()
-    for folder in (*ancestors, cwd, *cwd.parents):
-        if plan and (folder / plan).is_file():
+    ancestors = module.absolute().parents
+    for folder in ancestors:
+        if any(os.path.isfile(os.path.join(folder, name)) for name in (plan, *_CONFIGS)):
             return folder
-        if folder in ancestors and any((folder / name).is_file() for name in _CONFIGS):
+    cwd = Path.cwd()
+    for folder in (cwd, *cwd.parents):
+        if (folder / plan).is_file():
             return folder
     # The plans are absent, but their folder may still hold the code of the services.
     for names in ([posixpath.dirname(plan)], _OTHER_ROOT_MARKERS):

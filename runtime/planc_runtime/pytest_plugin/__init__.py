@@ -36,6 +36,7 @@ from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.execution import pytest_runtest_setup as pytest_runtest_setup
+from planc_runtime.pytest_plugin.folder_listings import FolderListings
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc, turn_off_junit
 from planc_runtime.pytest_plugin.project_outputs import (
     pytest_load_initial_conftests as pytest_load_initial_conftests,
@@ -160,9 +161,15 @@ def _control(text: str) -> str:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.pluginmanager.register(Session(config), SESSION)
+    config.pluginmanager.register(session := Session(config), SESSION)
+    if index := request_of(config).index:
+        from planc_runtime.pytest_plugin.keyword_shortcut import KeywordShortcut
+
+        config.pluginmanager.register(KeywordShortcut(config, index, session.add_deselected))
     turn_off_junit(config)
-    if not is_started_by_planc(config):
+    if is_started_by_planc(config):
+        config.pluginmanager.register(FolderListings())
+    else:
         _load_compiler_plugin(config.pluginmanager)
     if request_of(config).backend != "sim" and config.getoption("maxschedchunk", 1) is None:
         # Hand out tests one at a time. A pytest-xdist worker that still had a queue when the

@@ -6,6 +6,7 @@ import re
 import sys
 import traceback
 from collections.abc import Generator, Iterable
+from fnmatch import fnmatch
 from hashlib import sha256
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
@@ -48,7 +49,7 @@ def pytest_collect_file(
 ) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
     """Collect generated modules even if the project's `python_files` names other files."""
     found = yield
-    if found or not file_path.match("test_*.py") or generated_from(file_path) is None:
+    if found or not fnmatch(file_path.name, "test_*.py") or generated_from(file_path) is None:
         return found
     hook = parent.session.gethookproxy(file_path)
     return [hook.pytest_pycollect_makemodule(module_path=file_path, parent=parent)]
@@ -126,7 +127,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         return
     for names, rows in declaration.parameters:
         metafunc.parametrize(names, rows, ids=[_case_id(row) for row in rows])
-    repeat = request_of(metafunc.config).repeat
+    repeat = metafunc.config.getoption("planc_repeat")
     if repeat > 1:
         metafunc.fixturenames.append(REPEAT)
         ids = [f"{REPEAT}{number}" for number in range(repeat)]
@@ -149,17 +150,24 @@ def pytest_itemcollected(item: pytest.Item) -> None:
     declaration = declaration_of(item)
     if declaration is None:
         return
-    title = title_of(item, declaration)
-    item.extra_keyword_matches.update((title, re.sub(r"\W+", "_", title)))
+    item.extra_keyword_matches.update(title_keywords(title_of(item, declaration)))
     if item.config.pluginmanager.hasplugin("timeout"):
         # A scenario has its own timeout. pytest-timeout would raise inside a simulated node.
         item.add_marker(pytest.mark.timeout(0))
-    known = item.config.stash.setdefault(_TAGS, set())
     for tag in dict.fromkeys((*declaration.plan.tags, *declaration.tags)):
-        if tag not in known:
-            known.add(tag)
-            item.config.addinivalue_line("markers", f"{tag}: a tag of a plan")
+        register_tag(item.config, tag)
         item.add_marker(tag)
+
+
+def title_keywords(title: str) -> tuple[str, str]:
+    return title, re.sub(r"\W+", "_", title)
+
+
+def register_tag(config: pytest.Config, tag: str) -> None:
+    known = config.stash.setdefault(_TAGS, set())
+    if tag not in known:
+        known.add(tag)
+        config.addinivalue_line("markers", f"{tag}: a tag of a plan")
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -167,7 +175,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     request = request_of(config)
     matching = [item for item in items if _is_wanted(item, request)]
     if len(matching) < len(items):
-        config.hook.pytest_deselected(items=[item for item in items if item not in set(matching)])
+        kept = set(matching)
+        config.hook.pytest_deselected(items=[item for item in items if item not in kept])
         items[:] = matching
     if hasattr(config, "workerinput") and request.backend != "sim":
         # Exclusive scenarios run last, so that workers do not wait for each other repeatedly.
@@ -179,9 +188,9 @@ def _is_wanted(item: pytest.Item, request: SessionRequest) -> bool:
     if declaration is None:
         return True
     plan = f"{declaration.plan.source}::"
-    named = [each for each in request.only if each.startswith(plan)]
-    name = plan + test_name(item)
-    if named and name not in named and name.partition("[")[0] not in named:
-        return False
+    if named := [each for each in request.only if each.startswith(plan)]:
+        name = plan + test_name(item)
+        if name not in named and name.partition("[")[0] not in named:
+            return False
     plant = request.plant
     return plant is None or any(bug in declaration.catches for bug in plant.split(","))

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -11,12 +13,13 @@ from planc_runtime.pytest_plugin.report_folders import plan_of
 
 def remove_duplicates(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Keep the tests of the module, which have the same ids and fixtures as in `planc run`."""
-    first: dict[tuple[Path, str], Path] = {}
+    place_of = cache(lambda plan: os.path.realpath(os.path.join(plan.root, plan.source)))
+    first: dict[tuple[str, str], Path] = {}
     copies = set()
     for item in sorted(items, key=lambda each: each.path.suffix == ".plan"):
         plan = plan_of(item)
         if plan is not None and plan.source.endswith(".plan"):
-            scenario = ((plan.root / plan.source).resolve(), item.name)
+            scenario = (place_of(plan), item.name)
             if first.setdefault(scenario, item.path) != item.path:
                 copies.add(item)
     if copies:

@@ -172,6 +172,10 @@ class Session:
     def pytest_deselected(self, items: Iterable[pytest.Item]) -> None:
         self._record(items, _Choice.DESELECTED)
 
+    def add_deselected(self, test: CollectedTest) -> None:
+        """Record a test for which pytest makes no item."""
+        self._add(test, _Choice.DESELECTED)
+
     def _record(self, items: Iterable[pytest.Item], choice: _Choice) -> None:
         for item in items:
             if (key := item.stash.get(_KEY, None)) is not None:

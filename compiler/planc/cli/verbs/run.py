@@ -356,6 +356,10 @@ class _Run:
             from planc.runner.dask_executor import DaskExecutor
 
             return _run_with_display(DaskExecutor(self.project, self.options.dask), request)
+        if self.options.k:
+            from planc.runner.scenario_listing import index_of
+
+            request = replace(request, index=index_of(self.selection.compiled, request.root))
         executor = SubprocessExecutor(_terminal(self.options), preload)
         if phases := self.options.phases:
             return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
