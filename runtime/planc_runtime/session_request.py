@@ -61,7 +61,7 @@ class SessionRequest:
     coverage: bool = False
     new_baseline: bool = False
     skip_known_bugs: bool = False
-    """True under mutation, about which a scenario that fails anyway proves nothing."""
+    """True under mutation, because a scenario that fails anyway cannot detect a mutant."""
     phase: int = 0
     """The number of this phase, from 1, or 0 if the run has no phases."""
     phase_tags: str | None = None

@@ -8,6 +8,7 @@ from collections import Counter
 from xml.etree import ElementTree
 
 import pytest
+from tests.cli.test_run import gone
 from tests.suites.pytest_events import CONFTEST, JUNIT, VERDICTS
 from tests.suites.repository import Repository, junit_results, plan_text
 
@@ -114,3 +115,22 @@ def test_a_module_that_is_not_collected(
     assert done.returncode == status, done.stdout
     assert stored(repository).count(("it is known", verdict)) == 1
     assert "the reason" in (repository.root / "reports/up/junit.xml").read_text()
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", ["SIGKILL", "SIGINT"])
+def test_a_signal_to_the_controller_of_a_busy_worker(repository: Repository, name: str) -> None:
+    code = (
+        "import os, pathlib, signal\ndef now():\n"
+        "    pathlib.Path('worker').write_text(str(os.getpid()))\n"
+        f"    os.kill(os.getppid(), signal.{name})\n    signal.pause()\n"
+    )
+    plan = plan_text(1).replace("  expect", '  python "stop:now"()\n  expect')
+    repository.write({"plans/stop.py": code, "plans/up.plan": plan})
+
+    done = repository.start("planc", "run", "--", "-n1")
+
+    assert gone(int((repository.root / "worker").read_text()), within=0)
+    assert (done.returncode, stored(repository)) == (2, [("it is known", "interrupted")])
+    [summary] = repository.root.glob("reports/up/scenarios/*/summary.json")
+    assert ("killed by SIGKILL" in summary.read_text()) == (name == "SIGKILL")

@@ -25,6 +25,7 @@ from planc_vocabulary.system_calls.processes import (
     FORKS_ANY_WORK,
     KILL,
     STOP_SIGNALS,
+    signal_group,
     wait_for_pipe,
 )
 
@@ -32,6 +33,8 @@ TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""
 KILL_AFTER_STOPS = 3
 """The number of the stop request that sends SIGKILL instead of SIGINT."""
+WORKER_GRACE = 10.0
+"""Seconds in which the workers of a dead session may heal their faults and stop their nodes."""
 PYTEST = (sys.executable, "-m", "planc.runner.pytest_main")
 
 
@@ -105,7 +108,18 @@ class PytestSession:
         status = process.wait()
         if not self.stops and _stopped_at_first_failure(status, progress):
             status = 1
-        return RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
+        result = RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
+        if result.ended_abruptly and launcher_for(self.request.backend) is None:
+            self._end_workers(process.pid)
+        return result
+
+    def _end_workers(self, group: int) -> None:
+        """End the workers of pytest-xdist, which would change results after they were reported."""
+        deadline, number = time.monotonic() + WORKER_GRACE, int(signal.SIGINT)
+        while signal_group(group, number) and number != KILL:
+            time.sleep(TICK)
+            is_over = self.stops >= KILL_AFTER_STOPS or time.monotonic() > deadline
+            number = KILL if is_over else 0
 
     def stop(self) -> None:
         """Interrupt the process. The third call kills it."""

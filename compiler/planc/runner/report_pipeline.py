@@ -17,7 +17,7 @@ from planc_runtime.results.merge import merge_concurrent_runs
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateResults, write_gates
 from planc_runtime.results.run_summary import RunSummary
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 from planc_vocabulary.report_dir_lock import ReportDir
 
@@ -80,7 +80,7 @@ class RunReports:
                 return
             if unaffected and result.outcomes:
                 manifest.record_unaffected(self.folder, map(_omitted, unaffected))
-            if result.ended_abruptly:
+            if result.ended_abruptly and not result.progress.error:
                 _record_abrupt_end(self.folder, result.status)
             self._analysis = _analyze(self.folder)
             result.progress.outcomes = stored_results(self._analysis, plans, result.outcomes)
@@ -163,14 +163,10 @@ def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
 
 def _record_abrupt_end(reports: Path, status: int) -> None:
     """Give the unfinished scenarios the cause, which only the parent of pytest knows."""
-    from planc_runtime.report import read_run
+    from planc_runtime.report import record_interruption
 
     how = f"was killed by {signal_name(-status)}" if status < 0 else f"exited with status {status}"
-    for each in read_run(reports).scenarios:
-        if each.summary.verdict is ScenarioVerdict.INTERRUPTED:
-            each.summary.because = f"pytest {how} before the scenario ended"
-            with suppress(OSError):
-                each.summary.write(each.folder)
+    record_interruption(reports, f"pytest {how} before the scenario ended")
 
 
 def stored_results(

@@ -95,3 +95,14 @@ def spare_signal() -> int:
     if sys.platform == "darwin":
         return signal.SIGVTALRM
     raise NotImplementedError
+
+
+def signal_group(group: int, number: int) -> bool:
+    """Signal a process group, and return whether it has any process. On Windows it has none."""
+    if sys.platform == "win32":
+        return False
+    try:
+        os.killpg(group, number)
+    except OSError:
+        return False
+    return True

@@ -10,7 +10,7 @@ from __future__ import annotations
 from planc_runtime.report.assemble import Analysis, Assembled, analyze, assemble, render
 from planc_runtime.report.code_coverage import RunCoverage, read_unconverted
 from planc_runtime.report.model import WORST_FIRST
-from planc_runtime.report.results_reader import read_run
+from planc_runtime.report.results_reader import read_run, record_interruption
 
 __all__ = [
     "WORST_FIRST",
@@ -21,5 +21,6 @@ __all__ = [
     "assemble",
     "read_run",
     "read_unconverted",
+    "record_interruption",
     "render",
 ]

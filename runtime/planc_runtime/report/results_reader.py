@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -64,10 +65,23 @@ def read_scenario(key: str, folder: Path) -> ScenarioSummary:
         summary = ScenarioSummary(plan=key, source=key, title=folder.name, test=folder.name)
         summary.because = str(error) if isinstance(error, UnsupportedVersion) else ""
     if summary.verdict is ScenarioVerdict.INTERRUPTED and not summary.because:
-        summary.because = "the run ended before the scenario did"
-        if (event := last_event(folder)) is not None:
-            summary.because += f"; its last event was {event.kind} at {event.t:.1f} s"
+        summary.because = f"the run ended before the scenario did{_progress_of(folder)}"
     return summary
+
+
+def record_interruption(reports: Path, cause: str) -> None:
+    """Store the cause in the summaries of the last run's unfinished scenarios."""
+    for each in read_run(reports).scenarios:
+        if each.summary.verdict is ScenarioVerdict.INTERRUPTED:
+            each.summary.because = cause + _progress_of(each.folder)
+            with suppress(OSError):
+                each.summary.write(each.folder)
+
+
+def _progress_of(folder: Path) -> str:
+    """Return a clause on how far an interrupted scenario got, if that is known."""
+    event = last_event(folder)
+    return "" if event is None else f"; its last event was {event.kind} at {event.t:.1f} s"
 
 
 def _plan_order(scenario: ScenarioReport) -> tuple[int, str]:
