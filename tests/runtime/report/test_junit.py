@@ -35,12 +35,12 @@ def one(verdict: ScenarioVerdict, **fields: object) -> ScenarioSummary:
 
 
 @pytest.mark.parametrize("verdict", list(ScenarioVerdict))
-def test_every_verdict_is_valid_and_only_passed_and_skipped_succeed(
+def test_every_verdict_is_valid_and_only_passes_skips_and_known_bugs_succeed(
     verdict: ScenarioVerdict,
 ) -> None:
     root = parse(junit.render(plan_of(one(verdict))))
     bad = int(root.get("failures", "")) + int(root.get("errors", ""))
-    assert bad == (verdict not in {ScenarioVerdict.PASSED, ScenarioVerdict.SKIPPED})
+    assert bad == (verdict not in {"passed", "skipped", "xfailed"})
 
 
 def test_inconclusive_is_a_failure_of_its_own_type() -> None:
