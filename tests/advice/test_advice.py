@@ -13,6 +13,7 @@ from planc.cli.main import main
 from planc.diagnostics import Diagnostic
 from planc.lint.fixes import apply
 from planc.pipeline import check
+from planc.pipeline.certain_fixes import fixed_texts
 
 GUESSES = [
     line.split(" => ") for line in Path(__file__).with_name("guesses.txt").read_text().splitlines()
@@ -136,7 +137,8 @@ def test_only_certain_fixes_are_applied(tmp_path: Path, monkeypatch: pytest.Monk
     ],
 )
 def test_a_fix_that_interprets_a_word_is_only_suggested(guess: str, tmp_path: Path) -> None:
-    assert [each.is_certain for each in diagnose(scenario(guess), tmp_path)] == [False]
+    assert diagnose(scenario(guess), tmp_path)
+    assert fixed_texts(str(tmp_path), ["x.plan"]) == {}
 
 
 @pytest.mark.parametrize(
