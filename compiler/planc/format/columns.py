@@ -12,7 +12,7 @@ from planc_grammar.terminal_sets import kinds
 
 _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "EXTEND", "CLUSTER", "WORKLOAD", "TEXT"})
 """The kinds of block that contain settings. `TEXT` is an anomaly block in a schedule."""
-_SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR STRESS")
+_SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR STRESS XFAIL")
 
 _TIMELINE = kinds("AT ALWAYS NEVER")
 _DOUBLE_SPACED = kinds("AT WEIGHT EVENTUALLY STAYS")
