@@ -9,13 +9,13 @@ inspect the running callback.
 from __future__ import annotations
 
 import ctypes
-import os
 import signal
 import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import Context
+from os import times
 from time import process_time, thread_time
 from types import CodeType, FrameType
 from typing import Any
@@ -158,7 +158,8 @@ class Watchdog:
 
 def _real_time() -> float:
     """Read a clock that the tools which freeze the module `time` leave alone."""
-    return os.times().elapsed
+    # The name was imported before the simulator replaced `os.times` for nodes.
+    return times().elapsed
 
 
 def _is_debugged(frame: FrameType | None) -> bool:
