@@ -25,7 +25,7 @@ else:
     atexit.register(record, "command")
     sys.addaudithook(lambda event, _: event == "subprocess.Popen" and record("before the session"))
 """
-MOST_OWN_MODULES = {"before the session": 25, "command": 305, "session": 700}
+MOST_OWN_MODULES = {"before the session": 25, "command": 228, "session": 678}
 """Import a new feature where it is used, instead of raising these."""
 UNUSED = {"aiohttp", "coverage", "docker", "httpx", "hypothesis", "lark", "numpy", "yaml"}
 

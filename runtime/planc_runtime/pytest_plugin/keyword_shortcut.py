@@ -8,7 +8,7 @@ tests, keywords or marks.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from functools import cache, cached_property
+from functools import cache
 from typing import Any
 
 import pytest
@@ -42,6 +42,8 @@ class KeywordShortcut:
         self._index = {self._root / module: tests for module, tests in index.items()}
         self._deselect = deselect
         self._is_plain = cache(_is_plain)
+        # pluggy would evaluate a property when it registers the plug-in, which is too early.
+        self._expression = cache(self._decidable_expression)
         self._other_paths = [each for each in config.args if each not in index]
         # The command line has only one module of each folder.
         config.args[:] = [*index, *self._other_paths]
@@ -51,7 +53,7 @@ class KeywordShortcut:
         self, collector: pytest.Collector
     ) -> pytest.CollectReport | None:
         tests = self._index.get(collector.path) if type(collector) is GeneratedModule else None
-        if not tests or self._expression is None or not self._is_plain(collector.parent):
+        if not tests or self._expression() is None or not self._is_plain(collector.parent):
             return None
         if self._may_select(collector, tests):
             return None
@@ -63,15 +65,14 @@ class KeywordShortcut:
                 register_tag(self._config, tag)
         return pytest.CollectReport(collector.nodeid, "passed", None, [])
 
-    @cached_property
-    def _expression(self) -> Any:
-        """The expression of `-k`, or None if the index cannot decide it.
+    def _decidable_expression(self) -> Any:
+        """Return the expression of `-k`, or None if the index cannot decide it.
 
         pytest has loaded the conftest.py files of all named modules before it imports the first.
         """
         from _pytest.mark.expression import Expression
 
-        option, hooks = self._config.option, self._config.hook
+        option, hooks = self._config.option, self._config.pluginmanager.hook
         packages = {
             str(getattr(each.function, "__module__", "")).partition(".")[0]
             for name in _COLLECTION_HOOKS
@@ -100,7 +101,7 @@ class KeywordShortcut:
         for test in tests:
             names = {test["name"], *test["tags"], *title_keywords(test["fields"]["title"])}
             of_test = KeywordMatcher(names)
-            if self._expression.evaluate(matches) or not is_certain:
+            if self._expression().evaluate(matches) or not is_certain:
                 return True
         return False
 
