@@ -17,7 +17,7 @@ EVIDENCE_LINES = 12
 _IN_FULL, _LISTED = 2, 6
 """The number of failed statements that are shown with their evidence, and at all."""
 _MIN_REPEAT = 6
-"""A shorter text may occur in another one by chance."""
+"""A shorter text may occur in another one by coincidence."""
 _WITHOUT_SERVICE = frozenset(
     {
         ResultKind.FLOWS_STOPPED,
