@@ -1,0 +1,1 @@
+"""Benchmark of planc on public bugs, with the package versions before and after each fix."""

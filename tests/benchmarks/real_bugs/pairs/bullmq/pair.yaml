@@ -1,0 +1,10 @@
+report: https://github.com/taskforcesh/bullmq/issues/2466
+bug: The worker takes no more jobs after Redis was down for some seconds.
+kind: application
+registry: npm
+buggy: ["bullmq@5.7.12"]
+fixed: ["bullmq@5.7.15"]
+common: ["ioredis@5.4.1"]
+shown_by: plan
+group: added
+first_attempt: Shown.

@@ -1,0 +1,9 @@
+report: https://github.com/encode/httpx/issues/1171
+bug: Cancelled requests drain the pool.
+kind: application
+registry: pypi
+buggy: ["httpcore==1.0.2"]
+fixed: ["httpcore==1.0.5"]
+common: ["httpx==0.25.2", "uvicorn==0.30.6", "starlette==0.41.3", "anyio==4.6.2.post1"]
+shown_by: plan
+group: original
