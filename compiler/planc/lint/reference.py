@@ -53,8 +53,7 @@ def check(plan):
         yield Finding(plan.file.tree.header.span, "this plan has no owner", help="add `owner`")
 ```
 
-A finding can carry a `fix`. `--fix` applies it only if the rule declares with `fixable=True`
-that its fixes keep a plan's meaning.
+A finding can carry a `fix`. `--fix` applies it, so it must keep the plan's meaning.
 
 """
 

@@ -36,7 +36,7 @@ class Finding:
     notes: tuple[str, ...] = ()
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
-    """Edits that remove the finding. `--fix` applies them only if the rule is `fixable`."""
+    """Edits that remove the finding. Those of a plug-in must keep the plan's meaning."""
 
 
 Check = Callable[[Any], Iterable[Finding]]
@@ -54,7 +54,7 @@ class Rule:
     good: str
     severity: Severity
     fixable: bool
-    """Whether its fixes keep a plan's meaning. Otherwise they are only suggested."""
+    """Whether its fixes keep a plan's meaning. Other built-in rules only suggest theirs."""
     scope: Scope
     check: Check
     origin: str = "planc"
@@ -83,7 +83,8 @@ class Rule:
             related=finding.related,
             fix=finding.fix,
             severity=self.severity,
-            is_certain=self.fixable and bool(finding.fix),
+            # The interface of plug-ins requires that their fixes keep the meaning.
+            is_certain=bool(finding.fix) and (self.fixable or self.origin != "planc"),
         )
 
 
