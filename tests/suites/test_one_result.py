@@ -134,3 +134,18 @@ def test_a_signal_to_the_controller_of_a_busy_worker(repository: Repository, nam
     assert (done.returncode, stored(repository)) == (2, [("it is known", "interrupted")])
     [summary] = repository.root.glob("reports/up/scenarios/*/summary.json")
     assert ("killed by SIGKILL" in summary.read_text()) == (name == "SIGKILL")
+
+
+def test_a_fixture_reveals_no_secret(repository: Repository, monkeypatch) -> None:
+    monkeypatch.setenv("SHOP_KEY", "zq9-private")
+    client = 'client c over http { get() GET "/" header X-Key "{env.SHOP_KEY}" }'
+    fixture = "def key(): print(key := os.environ['SHOP_KEY']); raise KeyError(key)"
+    repository.write(
+        {
+            "plans/up.plan": f'plan "P"\n{client}\nlet one = 1\nscenario "s" {{ expect one == 1 }}',
+            "conftest.py": f"import os, pytest\n@pytest.fixture(autouse=True)\n{fixture}",
+        }
+    )
+    output = repository.start(*PYTEST.split()).stdout
+    assert "KeyError: '***" in output
+    assert "zq9" not in output

@@ -22,7 +22,7 @@ _CONNECTION_ERRORS = re.compile(r"Connection\w*Error|BrokenPipeError|TimeoutErro
                         r"|IncompleteReadError|KeyboardInterrupt|SystemExit")  # fmt: skip
 """Exceptions that healthy nodes raise when a connection is closed."""
 _LIBRARY_PATH = re.compile(
-    r"[\\/]lib[\\/]python\d|[\\/](site|dist)-packages[\\/]|^<|planc_runtime/"
+    r"[\\/]lib[\\/]python\d|[\\/](site|dist)-packages[\\/]|^<|planc_runtime/|^/.*/bin/[\w-]+:"
 )
 _PACKAGES = re.compile(r".*[\\/](site|dist)-packages[\\/]")
 _ENTRY_POINT = re.compile(r" (<module>|_run_module_as_main)$|planc_runtime/.* (_guard|_load)$")
@@ -112,7 +112,10 @@ def _innermost(raised: Raised, root: Path) -> str:
 def _logged(raised: Raised, root: Path) -> LoggedException:
     places = [f"{_relative_path(file, root)}:{line}" for file, line, _ in raised.frames]
     own = [place for place in places if not _LIBRARY_PATH.search(place)]
-    return LoggedException(raised.message, _PACKAGES.sub("", (own or places or [""])[-1]))
+    installed = [e for e in places if _PACKAGES.match(e) and "planc_runtime/" not in e]
+    return LoggedException(
+        raised.message, _PACKAGES.sub("", (own or installed or places or [""])[-1])
+    )
 
 
 def _relative_path(file: str, root: Path) -> str:

@@ -28,6 +28,7 @@ _RESTARTS = 5
 _SEVERE = re.compile(
     r"(?i:error\b|exception\b|\b(?:err|fatal|panic|crit(?:ical)?|severe|emerg|fail(?:ed|ure|s)?"
     r"|refused|denied|corrupt\w*|cannot|can't|could(?: not|n't)|unable|unavailable|deadlock"
+    r"|(?:is|disk) (?:full|locked)|malformed|no such"
     r"|exhausted|exceeded|read-?only|timed out|broken pipe|reset by|no space|out of memory|oom)\b)"
     r"|\bE(?:OF|CONN\w+|PIPE|TIMEDOUT|NO[A-Z]{3,})\b|^[EF]\d{4} |\"level\": ?[56]0"
 )
@@ -83,8 +84,7 @@ def summarize_errors(
     groups = [
         each
         for each in _new_errors(_error_lines(logs, any_line), ready, since)
-        if each.level is not _Level.UNMARKED
-        or (each.last >= healed and max(each.nodes.values()) > _RESTARTS)
+        if _is_notable(each, healed)
     ]
     for raised, nodes in reversed(count_exceptions(logs, root, SHOWN)):
         groups = _with_exception(groups, raised, nodes)
@@ -97,6 +97,14 @@ def summarize_errors(
         turns[nodes_of := frozenset(each.nodes)] += 1
         ranks.append((turns[nodes_of] >= (SHOWN if each.level is _Level.ERROR else 2), place))
     return [str(groups[place]) for *_, place in sorted(ranks)[:SHOWN]]
+
+
+def _is_notable(group: _Group, healed: float) -> bool:
+    count = max(group.nodes.values())
+    if group.level is _Level.UNMARKED:
+        return group.last >= healed and count > _RESTARTS
+    # Many servers warn about their settings just after they have opened their port.
+    return group.level is _Level.ERROR or count > 1 or healed > -inf
 
 
 def _with_exception(

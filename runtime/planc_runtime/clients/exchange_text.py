@@ -27,7 +27,9 @@ def exchange_of(reply: Reply) -> Exchange:
     """Quote the reply of a client."""
     reply = reply.last_step or reply
     status, error, content = _status(reply.fields), reply.error or "", content_of(reply.fields)
-    if not content and reply.value is not None:
+    if not content and reply.fields.get("reply", "") is None and not error:
+        content = "(nil)"
+    elif not content and reply.value is not None:
         content = _text(reply.value)
     response = _joined(status, content) if content else error or status or "ok"
     request = reply.request() if reply.request else ""

@@ -19,6 +19,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Container, Seque
 from contextvars import Context
 from typing import Any
 
+from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.linux.netns import socket_factory
 from planc_runtime.linux.proxy import socket_patch
 
@@ -94,7 +95,9 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
                 host.run(socket_patch.renew)
             # This thread is inside a task of the parent's loop, so the new loop needs its own
             # thread.
-            thread = threading.Thread(target=asyncio.run, args=(_run_worker(work, child_end),))
+            thread = threading.Thread(
+                target=interruptible_loop.run, args=(lambda: _run_worker(work, child_end),)
+            )
             thread.start()
             thread.join()
         finally:

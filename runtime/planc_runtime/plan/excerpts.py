@@ -34,6 +34,7 @@ def excerpt(text: str, *, is_request: bool = False) -> str:
         return match[0] if is_count or is_prose else f"{name}***"
 
     start = Redactor(secret_values()).data(_cut(text, EXAMINED))
+    start = re.sub(r"\*{9,}", "********", start)
     return printable(_cut(_CREDENTIAL.sub(masked, " ".join(start.split())), WIDTH))
 
 

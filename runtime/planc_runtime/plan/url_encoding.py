@@ -7,20 +7,14 @@ preserved, because a value may be a multi-segment path or may be encoded already
 
 from __future__ import annotations
 
-import re
 from itertools import zip_longest
 from typing import Any
-from urllib.parse import quote
 
+from planc_runtime.interfaces.percent_encoding import ANYWHERE, IN_PATH, IN_QUERY, percent_encode
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text
-
-_LONE_PERCENT = re.compile(r"%(?![0-9A-Fa-f]{2})")
-_IN_PATH = "/:@!$&'()*+,;=%"
-_IN_QUERY = "/:@!$'()*,;?%"
-_ANYWHERE = _IN_PATH + "?#[]"
 
 
 class UrlTemplate(Text):
@@ -32,11 +26,11 @@ class UrlTemplate(Text):
         output = ""
         for piece, following in zip_longest(self.pieces, self.pieces[1:]):
             if isinstance(piece, str):
-                output += percent_encode(piece, _ANYWHERE)
+                output += percent_encode(piece, ANYWHERE)
             else:
                 text = as_text(value_of(piece, scope))
                 is_name = "?" in output and isinstance(following, str) and following[:1] == "="
-                output += percent_encode(text, _IN_QUERY if is_name else _safe_after(output, text))
+                output += percent_encode(text, IN_QUERY if is_name else _safe_after(output, text))
         return output
 
 
@@ -45,16 +39,12 @@ def as_url_template(thing: Any) -> Any:
     return UrlTemplate(thing.pieces) if isinstance(thing, Text) else thing
 
 
-def percent_encode(text: str, safe: str) -> str:
-    return quote(_LONE_PERCENT.sub("%25", text), safe=safe, errors="surrogateescape")
-
-
 def _safe_after(before: str, text: str) -> str:
     """Return the characters that need no encoding in a value, given the URL before it."""
     authority = before.partition("://")[2] if "://" in before else before
     if "/" not in authority and "?" not in authority:
-        return _ANYWHERE
+        return ANYWHERE
     if "?" in before:
-        return _ANYWHERE if before[-1] in "?&" and "=" in text else _IN_QUERY
+        return ANYWHERE if before[-1] in "?&" and "=" in text else IN_QUERY
     # In `/items{query}` or `/shop{path}`, the value starts the next URL component.
-    return _ANYWHERE if text[:1] in ("/", "?") and not before.endswith("/") else _IN_PATH
+    return ANYWHERE if text[:1] in ("/", "?") and not before.endswith("/") else IN_PATH

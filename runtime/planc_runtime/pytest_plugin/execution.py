@@ -262,7 +262,16 @@ def pytest_runtest_makereport(
             call.excinfo = None
     elif report.skipped and summary is not None and reason is None:
         report.longrepr = (str(item.path), item.location[1] or 0, f"Skipped: {summary.because}")
+    _redact(report)
     return report
+
+
+def _redact(report: pytest.TestReport) -> None:
+    """pytest's own output is uploaded with the reports, and a fixture may print a secret."""
+    if redactor := _redactor():
+        report.sections = [(name, redactor.data(text)) for name, text in report.sections]
+        if report.failed and (text := redactor.data(report.longreprtext)) != report.longreprtext:
+            report.longrepr = text
 
 
 def _defer_unexpected_pass(item: pytest.Item, report: pytest.TestReport) -> bool:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 
 from planc_runtime.report.model import WORST_FIRST, RunReport
-from planc_runtime.results.failure_text import failure_rows
+from planc_runtime.results.failure_text import failure_rows, failures_of
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.text_sanitizer import sanitize
 
 SENTENCE = 300
@@ -29,6 +30,10 @@ def describe(summary: ScenarioSummary) -> str:
 def in_short(summary: ScenarioSummary) -> str:
     """Return the first sentence of a scenario's reason, without logs and stack traces."""
     first, _ = _split_reason(summary)
+    for cause in failures_of(summary)[:1] if summary.verdict is ScenarioVerdict.FAILED else ():
+        if cause.kind is ResultKind.UNEXPECTED_EXIT and cause.measured not in summary.because:
+            # The step that ended the scenario has only met its consequence.
+            first = sanitize(" ".join(f"{cause.line}: {cause.measured}".split()))
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
 
 

@@ -15,12 +15,14 @@ from planc_runtime.report.cycle_diagram import named
 from planc_runtime.report.node_role_timeline import DOWN, UNKNOWN, ScenarioEvents
 from planc_runtime.report.plain_text import in_short, seconds
 from planc_runtime.report.property_definitions import meaning
+from planc_runtime.results.failure_text import failures_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     FaultSummary,
     ScenarioSummary,
     ScenarioVerdict,
 )
+from planc_vocabulary.result_kinds import ResultKind
 
 LINKS = 3
 """The maximum number of cycle edges or faults in a sentence. The diagram shows all."""
@@ -76,11 +78,7 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
 
 def deciding_expectation(summary: ScenarioSummary) -> ExpectationSummary | None:
     """Return the first failed expectation or, without one, the first inconclusive one."""
-    for result in (Result.FAILED, Result.INCONCLUSIVE):
-        for expectation in summary.expectations:
-            if expectation.result is result:
-                return expectation
-    return None
+    return next(iter(failures_of(summary)), None)
 
 
 def _passed(summary: ScenarioSummary) -> Explanation:
@@ -130,6 +128,8 @@ def _failure_reason(
         return cycle
     if deaths:
         return deaths[0]
+    if expectation.examples or expectation.kind is ResultKind.UNEXPECTED_EXIT:
+        return ""  # The lines above it state the cause.
     if expectation.evidence:
         return expectation.evidence[0]
     return in_short(summary)

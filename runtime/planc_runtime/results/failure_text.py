@@ -113,7 +113,8 @@ def exchange_rows(exchange: Exchange) -> tuple[Row, Row]:
     node = f"  (to {exchange.node})" if exchange.node else ""
     times = "" if exchange.first is None else f"  (at {exchange.first:.1f} s)"
     if exchange.count > 1:
-        times = f"  ({exchange.count:,} times from {exchange.first:.1f} to {exchange.last:.1f} s)"
+        period = f"from {exchange.first:.1f} to {exchange.last:.1f} s"
+        times = f"  ({exchange.count:,} times in the run, {period})"
     return Row("request", exchange.request + node), Row("response", exchange.response + times)
 
 

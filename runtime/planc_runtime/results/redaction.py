@@ -18,6 +18,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, quote_plus
 
+from planc_runtime.interfaces.percent_encoding import ANYWHERE, IN_PATH, IN_QUERY, percent_encode
+
 _HEAD = 8
 """The length from which a value is also found inside a word, and when it was cut short."""
 _ELLIPSES = ("…".encode(), b"...", b"\\u2026")
@@ -131,7 +133,13 @@ def _encodings(value: str) -> set[bytes]:
         json.dumps(value, ensure_ascii=False)[1:-1],
         repr(value)[1:-1],
         html.escape(value),
-        quote(data, safe=""),
+        once.replace("/", "\\/"),
+        # Python keeps a slash by default, and JavaScript keeps five other characters.
+        *(quote(data, safe=safe) for safe in ("", "/", "!'()*")),
+        *(
+            percent_encode(data.decode(errors="surrogateescape"), safe)
+            for safe in (IN_PATH, IN_QUERY, ANYWHERE)
+        ),
         quote_plus(data),
         " ".join(value.split()),
         # Timed logs put a time between the lines of a value.

@@ -34,6 +34,7 @@ def test_varied_errors_displace_neither_a_frequent_nor_a_rare_kind():
     ("fields", "shown"),
     [
         ({"status": "READONLY", "reply": None, "text": "READONLY no"}, "READONLY no"),
+        ({"reply": None}, "(nil)"),
         ({"status": "INTERNAL", "details": "it broke"}, "INTERNAL it broke"),
         ({"reply": "ERR \udcff"}, "ERR \\udcff"),
         ({"exit": 1, "output": "", "errors": f"Trace\n{'x' * 999}\nCause"}, "exit 1 Trace … Cause"),

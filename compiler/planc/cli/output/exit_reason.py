@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc.exit_status import CLEAN, FINDINGS, SKIPPED
+from planc.runner.flake_rates import by_scenario
 from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.result import RunResult
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
@@ -45,7 +46,9 @@ def show_exit_reason(
 
 
 def _verdicts(result: RunResult) -> Iterator[str]:
-    counts = Counter(each.verdict for each in result.outcomes)
+    counts = Counter(
+        v for runs in by_scenario(result.outcomes).values() for v in {each.verdict for each in runs}
+    )
     for verdict, (one, several) in _PREDICATES.items():
         if count := counts[verdict]:
             yield f"1 scenario {one}" if count == 1 else f"{count} scenarios {several}"

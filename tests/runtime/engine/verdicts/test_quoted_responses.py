@@ -162,16 +162,19 @@ def test_a_measure_quotes_only_its_own_errors_and_the_log_only_new_ones(failures
 
 
 def test_secrets_are_in_no_output(failures, tmp_path, monkeypatch):
-    monkeypatch.setenv("SHOP_KEY", "zq9-very/private")
+    monkeypatch.setenv("SHOP_KEY", "zq9-very/pri+vate==")
     bodies = (f'call shop.echo("{"x" * n} {{env.SHOP_KEY}}")' for n in (1, 214, 221))
-    texts = [describe(each) for each in failures(*bodies)]
-    assert all("400" in each for each in texts)
+    in_url = 'http GET "{url(n1, http)}/{env.SHOP_KEY}?sig={env.SHOP_KEY}"'
+    texts = [describe(each) for each in failures(*bodies, in_url)]
+    assert all("response: 4" in each for each in texts)
     texts += [each.read_text() for each in tmp_path.glob("reports/**/summary.json")]
     assert not [each for each in texts if "zq9" in each or "sesame" in each]
 
 
 @pytest.mark.system
-def test_real_processes_programs_and_a_database(failures, tmp_path):
+def test_real_processes_programs_and_a_database(failures, tmp_path, monkeypatch):
+    # The processes of a load must not take their loop from a project's policy either.
+    monkeypatch.setattr("asyncio.events.new_event_loop", None)
     (tool := tmp_path / "tool").write_text("echo postcode is required; exit 3")
     more = f"""client cli over exec {{ order() run "sh {tool} tea" }}
     client db over sql "sqlite3" {{
