@@ -67,6 +67,7 @@ def test_only_a_finding_that_separates_the_versions_counts(buggy: str, fixed: st
     replays[LATE] = {"buggy": "failed", "fixed": "passed"}
     row = hunt_row({"buggy": Hunt(1, {EARLY: 5, LATE: 40}), "fixed": Hunt(0, {})}, replays)
     assert (row.counts, row.seconds) == (True, 40)
+    assert row.is_broken == (buggy == "error")
 
 
 def test_a_finding_keeps_its_time_when_shrinking_renames_it() -> None:

@@ -88,4 +88,5 @@ def hunt_row(hunts: Mapping[Version, Hunt], replays: Mapping[Path, Verdicts]) ->
         "/".join(str(each.status) for each in hunts.values()),
     )
     is_broken = any(each.status not in _HUNT_RAN for each in hunts.values())
+    is_broken |= any("error" in each.values() for each in replays.values())
     return Row(cells, counts=seconds is not None, is_broken=is_broken, seconds=seconds)
