@@ -19,8 +19,9 @@ from planc.runner.report_dir import LOG, as_usage_error
 from planc.runner.request import RunRequest
 from planc.runner.result import NO_TESTS, RunResult, combine, record_errors
 from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
+from planc_runtime.results.progress_messages import OK_VERDICTS
 
-_CONTINUING = frozenset({"passed", "skipped", "xfailed", "inconclusive"})
+_CONTINUING = OK_VERDICTS | {"inconclusive"}
 """The verdicts after which the next phase starts."""
 _LAST_PHASE = "all others"
 """The name of the last phase. It is not a valid expression, so no other phase can have it."""

@@ -169,7 +169,7 @@ def _stopped(
     if found is ReplyClass.NOT_FOUND and not _can_be_absent(operation, step, changed):
         found = ReplyClass.DENIED
     outcome = Outcome.UNKNOWN if changed else reply.outcome
-    return Reply(outcome, None, error, reply.node, reply.fields, found, reply.extra, reply.request)
+    return Reply(outcome, None, error, reply.node, reply.fields, found, reply.extra)
 
 
 def _can_be_absent(operation: OperationSpec, step: CallStep, changed: bool) -> bool:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from planc_runtime.report.plain_text import format_value, seconds
 from planc_runtime.report.trend_store import Run, Series, Trend
+from planc_runtime.results.progress_messages import OK_VERDICTS
 
 WIDTH, HEIGHT = 220.0, 34.0
 LOW, HIGH = 10.0, 26.0
@@ -65,7 +66,7 @@ def when(at: float) -> str:
 
 
 def _mark(number: int, run: Run) -> Mark:
-    height = LOW if run.verdict in ("passed", "skipped", "xfailed") else HIGH
+    height = LOW if run.verdict in OK_VERDICTS else HIGH
     title = (
         f"{when(run.at)}: {run.verdict}, {run.passed} of {run.scenarios} passed or skipped, "
         f"{seconds(run.wall)}"

@@ -49,9 +49,6 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
             return _passed(summary)
         case ScenarioVerdict.FAILED if summary.known_bug and deciding is None:
             return Explanation("that the known bug makes it fail", "it did not", in_short(summary))
-        case ScenarioVerdict.XFAILED if deciding is not None:
-            why = in_short(summary)
-            return Explanation(_expectation_text(deciding), deciding.measured, why, deciding.line)
         case ScenarioVerdict.FAILED if deciding is not None:
             why = _failure_reason(deciding, summary, scenario_events)
             also = tuple(
@@ -63,7 +60,7 @@ def explain_verdict(summary: ScenarioSummary, scenario_events: ScenarioEvents) -
             return Explanation(
                 _expectation_text(deciding), deciding.measured, why, deciding.line, demands, also
             )
-        case ScenarioVerdict.INCONCLUSIVE if deciding is not None:
+        case ScenarioVerdict.INCONCLUSIVE | ScenarioVerdict.XFAILED if deciding is not None:
             why = in_short(summary) or "the run has no evidence for a pass"
             return Explanation(_expectation_text(deciding), deciding.measured, why, deciding.line)
         case ScenarioVerdict.INCONCLUSIVE:

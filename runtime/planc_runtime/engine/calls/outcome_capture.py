@@ -50,8 +50,6 @@ async def ending_of(
         ):
             await evidence.wait_for_exit()
 
-    from planc_runtime.clients.sql import is_syntax_error
-
     try:
         match step.kind:
             case "call":
@@ -59,8 +57,11 @@ async def ending_of(
                 reply = await steps.reply(first, operation, arguments, step.options["on"], origin)
                 if why := why_unsent(first, reply, faults):
                     return replace(_of_client(reply), unsent=why)
-                if first.over == "sql" and is_syntax_error(reply):
-                    return replace(_of_client(reply), invalid_request=True, help=_SYNTAX_HELP)
+                if first.over == "sql":
+                    from planc_runtime.clients.sql import is_syntax_error
+
+                    if is_syntax_error(reply):
+                        return replace(_of_client(reply), invalid_request=True, help=_SYNTAX_HELP)
                 if is_not_found(first, operation, reply):
                     assume = partial(steps.assume_absent, first, operation, reply)
                     return replace(_of_client(reply), assume_absent=assume)

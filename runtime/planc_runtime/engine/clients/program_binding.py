@@ -27,8 +27,7 @@ def program_transport(
         raise NotSupported(world.name, "run programs", help=reason)
 
     def command(endpoint: Endpoint) -> tuple[str, ...]:
-        names = endpoint.names
-        return render_argv(client.program, Scope(names, scope.view))
+        return render_argv(client.program, Scope(endpoint.names, scope.view))
 
     log = config.folder.absolute() / "logs" / f"client-{client.name}.log"
     return partial(ProgramTransport, command=command, folder=config.root / client.folder, log=log)
