@@ -64,8 +64,8 @@ def content_of(fields: Mapping[str, Any]) -> str:
         streams = [each for name in ("errors", "output") if (each := fields[name].strip())]
         return " | ".join(_first_and_last_line(each, WIDTH // len(streams)) for each in streams)
     for name in _CONTENT:
-        if (value := fields.get(name)) not in (None, ""):
-            text = _text(value)
+        # An undecodable body raises an error if it is compared.
+        if (value := fields.get(name)) is not None and (text := _text(value)):
             is_page = _PAGE.match(text)
             return (
                 html.unescape(_MARKUP.sub(" ", text[: 8 * EXAMINED])).strip() if is_page else text

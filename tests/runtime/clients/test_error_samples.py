@@ -10,6 +10,7 @@ from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.excerpts import WIDTH, excerpt
+from planc_runtime.plan.undecodable_body import Undecodable
 
 
 def reply(text, status=500):
@@ -65,3 +66,9 @@ def test_a_credential_is_masked(form):
 )
 def test_a_message_about_a_credential_stays(text):
     assert excerpt(text) == text
+
+
+def test_an_undecodable_body_is_described():
+    samples = ErrorSamples()
+    samples.add("kv", "read", reply(Undecodable("it is not valid gzip")), 0)
+    assert "it is not valid gzip" in samples.ranked(0)[0].response
