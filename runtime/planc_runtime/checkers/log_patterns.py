@@ -132,7 +132,7 @@ def _verdict(
         [*evidence, *unread],
         data,
         symptom=symptom,
-        further=frozenset(evidence[EXAMPLES:]),
+        further=evidence[EXAMPLES:],
     )
 
 

@@ -6,7 +6,7 @@ Inconclusive is never a pass.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence, Set
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from itertools import islice
@@ -52,13 +52,13 @@ class Verdict:
     symptom: str = ""
     """How a check failed, such as "lost" or "G1c". It does not vary between runs of one bug."""
     examples: Sequence[Exchange] = ()
-    further: Set[str] = frozenset()
+    further: Sequence[str] = ()
     """The lines of the evidence that are only further examples. The report alone shows them."""
 
     def leading_with(self, examples: Iterable[Sequence[str]]) -> Verdict:
         """Mark all evidence as further, except for the lines of the first of these examples."""
         shown = {line for lines in islice(examples, EXAMPLES) for line in lines}
-        return replace(self, further=frozenset(self.evidence) - shown)
+        return replace(self, further=[line for line in self.evidence if line not in shown])
 
 
 @dataclass(frozen=True, slots=True)

@@ -91,7 +91,7 @@ class Recorder:
         concern: Concern = Concern.SAFETY,
     ) -> None:
         """Record the verdict on an expectation."""
-        line = self._config.line(location)
+        line, further = self._config.line(location), set(verdict.further)
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),
@@ -105,7 +105,7 @@ class Recorder:
                 evidence=list(verdict.evidence),
                 data=verdict.data,
                 examples=list(verdict.examples),
-                further=[at for at, e in enumerate(verdict.evidence) if e in verdict.further],
+                further=[at for at, e in enumerate(verdict.evidence) if e in further],
             )
         )
         self.emit(

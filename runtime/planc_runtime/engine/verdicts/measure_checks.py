@@ -239,7 +239,7 @@ class MeasureChecks:
         operations = counted(wanted.name, with_absences(self._of(wanted.on).operations), of)
         chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or window or Window())
         examples = self.errors.of_operations(chosen, timeline.healed)[:EXAMPLES]
-        further = frozenset(verdict.evidence[1 if examples else EXAMPLES :])
+        further = verdict.evidence[1 if examples else EXAMPLES :]
         return replace(verdict, examples=examples, further=further)
 
     def _needs_outage(
