@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import signal
 import subprocess
@@ -64,6 +65,23 @@ def test_a_failed_undo_is_an_error(project: Project) -> None:
     summary = project.run()
     assert summary.verdict == "error"
     assert "may still be active on n1" in summary.because
+
+
+def test_the_wait_for_an_outage_ends_if_it_is_cancelled_as_a_probe_returns() -> None:
+    async def is_cancelled() -> bool:
+        answers = iter([True, False])
+
+        class Readiness:
+            async def is_ready(self, node: object) -> bool:
+                asyncio.get_running_loop().call_soon(outage.cancel)
+                return next(answers)
+
+        runner = hook_runner.HookRunner(None, None, Readiness())
+        outage = asyncio.create_task(runner._wait_for_outage(None))
+        await asyncio.wait([outage])
+        return outage.cancelled()
+
+    assert asyncio.run(is_cancelled())
 
 
 def test_a_crash_that_leaves_the_server_ready_is_inconclusive(

@@ -61,7 +61,11 @@ class HookRunner:
 
     async def _wait_for_outage(self, node: ClusterNode) -> None:
         with contextlib.suppress(TimeoutError):
-            while await asyncio.wait_for(self.readiness.is_ready(node), _PROBE_TIMEOUT):  # noqa: ASYNC110
+            while True:
+                # On Python 3.11, `wait_for` drops a cancellation that arrives with the result.
+                async with asyncio.timeout(_PROBE_TIMEOUT):
+                    if not await self.readiness.is_ready(node):
+                        return
                 await asyncio.sleep(PAUSE)
 
     async def _send(self, node: ClusterNode, request: Request) -> tuple[bool, str]:
