@@ -5,7 +5,7 @@ from __future__ import annotations
 import fnmatch
 import glob
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 FLUSH = "sync"
@@ -35,10 +35,17 @@ class RolledBack:
     source: str = ""
     """The earlier name, for a rename."""
     node: str = ""
+    sectors: int = field(default=0, compare=False)
+    """The number of the file's sectors that had unsynced data."""
+    grew: bool = field(default=False, compare=False)
+    truncated: bool = field(default=False, compare=False)
+    remainder: str = ""
+    """What a partial outcome has left of the writes, in words."""
 
     def __str__(self) -> str:
+        remainder = f" ({self.remainder})" if self.remainder else ""
         return {
-            FileChange.WRITTEN: f"the writes to {self.path}",
+            FileChange.WRITTEN: f"the writes to {self.path}{remainder}",
             FileChange.CREATED: f"the creation of {self.path}",
             FileChange.REMOVED: f"the removal of {self.path}",
             FileChange.RENAMED: f"the rename of {self.source} to {self.path}",
