@@ -106,6 +106,10 @@ def _link(kind: str, sentence: str, capability: str = "", **more: object) -> Fau
     return FaultDefinition(kind, sentence, "link", capability or kind, function=True, **more)  # type: ignore[arg-type]
 
 
+def _cut(kind: str, manner: str) -> FaultDefinition:
+    return FaultDefinition(kind, f"cut connections of {{nodes}} {manner}", "link", kind)
+
+
 def _packets(kind: str) -> FaultDefinition:
     """Define a fault that affects a share of the packets."""
     return _link(kind, f"{kind} {{share}} on {{links}}", amount="percent", larger="harder")
@@ -163,6 +167,9 @@ FAULTS: dict[str, FaultDefinition] = {
         _link("flap", "flap {links} every {period}", "partition", amount="duration"),
         _link("refuse", "refuse connections to {nodes} [from {nodes}]"),
         _link("cut", "cut connections of {nodes}", lasts=False),
+        _cut("cut_silently", "silently"),
+        _cut("cut_mid_reply", "mid reply"),
+        _cut("hang_up", "mid request"),
         _clock("skew", "duration"),
         _clock("jump", "duration"),
         _clock("drift", "percent"),

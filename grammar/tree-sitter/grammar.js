@@ -875,6 +875,9 @@ module.exports = grammar({
       $.flap,
       $.refuse,
       $.cut,
+      $.cut_silently,
+      $.cut_mid_reply,
+      $.hang_up,
       $.skew,
       $.jump,
       $.drift,
@@ -943,6 +946,12 @@ module.exports = grammar({
     refuse: $ => seq('refuse', 'connections', 'to', $.targets, optional(seq('from', $.targets))),
 
     cut: $ => seq('cut', 'connections', 'of', $.targets),
+
+    cut_silently: $ => seq('cut', 'connections', 'of', $.targets, 'silently'),
+
+    cut_mid_reply: $ => seq('cut', 'connections', 'of', $.targets, 'mid', 'reply'),
+
+    hang_up: $ => seq('cut', 'connections', 'of', $.targets, 'mid', 'request'),
 
     skew: $ => seq('skew', $.targets, 'by', $._expr),
 

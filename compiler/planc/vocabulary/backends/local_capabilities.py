@@ -67,6 +67,7 @@ _HOST: dict[str, Support] = {
     **_SYNCS,
     **_WATCHED_FILES,
     **_RESOURCES,
+    "hang_up": exact("the client gives up as it does after a timeout"),
 }
 
 _NETNS: dict[str, Support] = {
@@ -80,6 +81,8 @@ _NETNS: dict[str, Support] = {
     "limit": exact("frames are queued in the switch"),
     "refuse": exact("RST from the target's firewall"),
     "cut": exact("both ends are reset (SOCK_DESTROY)"),
+    "cut_silently": exact("the target's firewall drops the packets, and its sockets are destroyed"),
+    "cut_mid_reply": exact("the reply is held back, and a part of it is delivered with FIN"),
     "on_port": exact(
         "the receiver's firewall drops or refuses the port's packets; for other faults, all "
         "frames of the link pass the switch, which impairs those of the port"
@@ -105,6 +108,8 @@ _REDIRECT: dict[str, Support] = {
     "limit": approximate("streams are limited in chunks of 4 KiB, but datagrams are not limited"),
     "refuse": exact("RST from a port that is bound but not listening"),
     "cut": exact("both ends are reset"),
+    "cut_silently": _NO_PACKETS,
+    "cut_mid_reply": _NO_PACKETS,
     "on_port": impossible("the proxy applies each fault to all connections between two hosts"),
     "fail_names": impossible("nodes read the hosts file of this host"),
     "ipv6": impossible("the addresses in 127.0.0.0/8 are IPv4 only"),
