@@ -10,9 +10,9 @@ def kinds(names: str) -> frozenset[str]:
 
 SOFT_NAMES = kinds(
     "CALL HTTP EXEC PYTHON HISTORY NO SOME MEAN MAX MIN ERROR SEND SHARE MEMORY OPEN INCREASE RATE"
-    " REACHED"
+    " REACHED CHILD"
 )
-"""Keywords that start an expectation and are names elsewhere. See the rule `soft_name`."""
+"""Keywords that start an expectation or a target and are names elsewhere. See the rule `soft_name`."""
 
 REQUIREMENT_ID = r"\w+(?:[-./:]\w+)*(?:#\d+)?|#\d+(?![ \t]*\w)"
 """An ID that needs no quotes after `covers`. Before further words, `#1` starts a comment."""

@@ -143,6 +143,9 @@ FAULTS: dict[str, FaultDefinition] = {
         FaultDefinition(
             "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False
         ),
+        FaultDefinition(
+            "crash_child", "crash child of {nodes}", "node", "crash_child", lasts=False
+        ),
         FaultDefinition("inject_hook", "inject {hook} into {nodes}", "node", HOOKS, "hook"),
         FaultDefinition(
             "delete_pod", "delete pod of {nodes}", "pod", "delete_pod", ends_itself=True

@@ -132,3 +132,8 @@ def of_fault(kind: str, amount: str | None) -> Limit | None:
 
 BY_TYPE = {"duration": TIME_BOUND, "bandwidth": BANDWIDTH, "size": MEMORY}
 """The default limits by type, for amounts that have no specific limit."""
+
+LEVEL_SAMPLES = 5
+"""The fewest samples on which `levels off` gives a verdict."""
+LOOP_EXTENSION = 4
+"""While a value of `levels off` grows, its `repeat` runs up to this multiple of its count."""

@@ -858,6 +858,7 @@ module.exports = grammar({
       $.resume,
       $.start,
       $.signal,
+      $.crash_child,
       $.delete_pod,
       $.evict,
       $.drain,
@@ -912,6 +913,8 @@ module.exports = grammar({
     start: $ => seq('start', $.targets),
 
     signal: $ => seq('send', $.name, 'to', $.targets),
+
+    crash_child: $ => seq('crash', 'child', 'of', $.targets),
 
     delete_pod: $ => seq('delete', 'pod', 'of', $.targets),
 
@@ -1076,6 +1079,7 @@ module.exports = grammar({
       $.expect_transitions,
       $.expect_schema,
       $.expect_python,
+      $.expect_levels_off,
       $.expect_reached,
       $.expect_appears,
       $.expect_agrees,
@@ -1104,6 +1108,8 @@ module.exports = grammar({
     expect_schema: $ => seq($._range, 'matches', 'schema', $._expr),
 
     expect_python: $ => seq('python', $.text, optional(seq('(', optional($.arguments), ')'))),
+
+    expect_levels_off: $ => seq($._expr, 'levels', 'off'),
 
     expect_reached: $ => seq('reached', $.text, optional(seq('of', $.targets)), optional($._window)),
 
@@ -1427,6 +1433,7 @@ module.exports = grammar({
       'increase',
       'rate',
       'reached',
+      'child',
     ),
 
     operation_word: $ => choice(

@@ -44,6 +44,8 @@ class ExpectationResolver:
                     value=self.resolver.analyse(value, scope),
                     json_schema=self.resolver.analyse(schema, scope),
                 )
+            case n.ExpectLevelsOff():
+                return self.levels_off(node, scope)
             case n.ExpectNoLogLine():
                 return self.log(node, scope)
             case n.ExpectReached():
@@ -82,6 +84,17 @@ class ExpectationResolver:
             workload=workload,
             window=self.window(node.window) if node.window else None,
         )
+
+    def levels_off(self, node: n.ExpectLevelsOff, scope: Scope) -> m.ExpectLevelsOff:
+        value = self.resolver.analyse(node.value, scope)
+        if value.type not in {*COMPUTABLE, "any"}:
+            self.problems.report(
+                "not-comparable",
+                node.value.span,
+                f"only a number can level off, but this is {describe_type(value.type)}",
+                help="write a number that the nodes report, such as `open_files(n1)`",
+            )
+        return m.ExpectLevelsOff(span=node.span, value=value)
 
     def log(self, node: n.ExpectNoLogLine, scope: Scope) -> m.ExpectNoLogLine:
         pattern = self.resolver.analyse(node.pattern, scope)

@@ -12,7 +12,7 @@ from planc.syntax import nodes as n
 
 NODE_FIELDS = (
     "name", "ip", "ip6", "zone", "index", "cluster", "running", "role", "status", "data", "log",
-    "spare", "restarts", "version",
+    "spare", "restarts", "version", "exit", "killed",
 )  # fmt: skip
 MOCK_FIELDS = ("url", "requests")
 WITH_FIELDS = ("any", "record", "list")

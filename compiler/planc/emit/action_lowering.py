@@ -233,6 +233,8 @@ def expectation(exprs: Expressions, node: m.Expectation) -> Code:
             return planc("every_illegal_transition_is_refused")
         case m.ExpectSchema(value=value, json_schema=schema):
             return planc("matches_schema", exprs.lower(value), exprs.lower(schema))
+        case m.ExpectLevelsOff(value=value):
+            return planc("levels_off", exprs.lower(value))
         case m.ExpectNoLogLine():
             return log(exprs, node)
         case m.ExpectReached():

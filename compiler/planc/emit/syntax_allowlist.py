@@ -50,7 +50,7 @@ PLANC = frozenset(
         "do_wait", "do_wait_until", "do_mark", "do_eventually", "do_stays", "do_expect",
         "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
         "appears", "agrees", "operations_of",
-        "near", "not_slower_than_baseline",
+        "near", "levels_off", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",
         "for_good", "on_port", "at_step", "succeeds", "answers", "fails", "times_out",
         "every_illegal_transition_is_refused", "matches_schema", "during_faults",

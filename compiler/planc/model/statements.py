@@ -273,6 +273,11 @@ class ExpectTransitions(Item):
     kind: Literal["transitions"] = "transitions"
 
 
+class ExpectLevelsOff(Item):
+    kind: Literal["levels_off"] = "levels_off"
+    value: Expression
+
+
 class ExpectSchema(Item):
     kind: Literal["schema"] = "schema"
     value: Expression
@@ -307,6 +312,7 @@ Expectation = (
     | ExpectHistory
     | ExpectMeasure
     | ExpectTransitions
+    | ExpectLevelsOff
     | ExpectSchema
     | ExpectNoLogLine
     | ExpectReached

@@ -7,6 +7,7 @@ from typing import Any
 
 from planc import model as m
 from planc.show.text_formatting import SourceText, join_words
+from planc_vocabulary.limits import LOOP_EXTENSION
 
 
 class StatementDescriber:
@@ -226,6 +227,11 @@ class StatementDescriber:
                 return self.measured(expectation)
             case m.ExpectNoLogLine():
                 return self.source_text.of(expectation.span)
+            case m.ExpectLevelsOff(value=value):
+                return (
+                    f"{self.code(value)} stops growing with the repetitions, of which planc runs "
+                    f"up to {LOOP_EXTENSION} times as many while it grows"
+                )
             case m.ExpectReached():
                 return f"a node has {self.source_text.of(expectation.span)}"
             case m.ExpectAppears():

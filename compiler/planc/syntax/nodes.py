@@ -487,6 +487,10 @@ class ExpectTransitions(Node):
     """`every illegal transition is refused`."""
 
 
+class ExpectLevelsOff(Node):
+    value: Expr
+
+
 class ExpectSchema(Node):
     value: Expr
     schema: Expr
@@ -551,6 +555,7 @@ Expectation = (
     | ExpectHistory
     | ExpectMeasure
     | ExpectTransitions
+    | ExpectLevelsOff
     | ExpectSchema
     | ExpectNoLogLine
     | ExpectReached

@@ -89,6 +89,8 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("metric", "nodes text", "number", needs="world", fetches=True),
         _function("memory", "nodes", "size", needs="world", fetches=True),
         _function("open_files", "nodes", "number", needs="world", fetches=True),
+        _function("connections", "nodes", "number", needs="world", fetches=True),
+        _function("children", "nodes", "number", needs="world", fetches=True),
         _function("endpoint", "nodes any", "text", needs="world"),
         _function("url", "nodes any", "text", needs="world"),
     )

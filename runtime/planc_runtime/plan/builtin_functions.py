@@ -355,6 +355,16 @@ def open_files(target: Any) -> Expr:
     return Probe("open_files", (target,))
 
 
+def connections(target: Any) -> Expr:
+    """Return how many TCP connections a node holds open, in either direction."""
+    return Probe("connections", (target,))
+
+
+def children(target: Any) -> Expr:
+    """Return how many processes of a node `crash child` could kill now."""
+    return Probe("children", (target,))
+
+
 def url(target: Any, port: Any = None) -> Expr:
     """Return `http://ip:port` of a node or a mock."""
     return Call("url", _url, (target,) if port is None else (with_port(target, port), port))

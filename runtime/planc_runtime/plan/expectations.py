@@ -160,6 +160,16 @@ class Reached(RunExpectation):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class LevelsOff(RunExpectation):
+    """`X levels off`: a number must not keep growing from one execution to the next."""
+
+    sampled: Any
+
+    def describe(self) -> str:
+        return f"{describe(self.sampled)} levels off"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class IllegalRefused(RunExpectation):
     """`every illegal transition is refused`."""
 
@@ -304,6 +314,11 @@ def no_log_line_matches(
 def reached(name: Any, of: Any = None, window: Window | None = None) -> Expr:
     """Expect that one of the given nodes (default: all) has logged `reached "name"`."""
     return Reached(name, of, window)
+
+
+def levels_off(value: Any) -> Expr:
+    """Take a sample of a number, and expect that the samples do not keep growing."""
+    return LevelsOff(value)
 
 
 def near(measure: Expr, value: Any, share: Any) -> Expr:

@@ -111,6 +111,9 @@ class Expectations(Faults):
     def each_value(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
         return (None, *children)
 
+    def expect_levels_off(self, span: Span, children: Children) -> n.ExpectLevelsOff:
+        return n.ExpectLevelsOff(span, children[0])
+
     def expect_schema(self, span: Span, children: Children) -> n.ExpectSchema:
         return n.ExpectSchema(span, children[0], children[2])
 

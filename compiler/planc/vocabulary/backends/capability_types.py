@@ -18,7 +18,7 @@ from planc_vocabulary.io_steps import AT_STEP
 Fidelity = Literal["exact", "approximate", "not possible"]
 
 CAPABILITIES = (
-    "crash", "stop", "restart", "pause", "signal", "probe",
+    "crash", "stop", "restart", "pause", "signal", "crash_child", "probe",
     *dict.fromkeys(
         fault.capability
         for fault in FAULTS.values()

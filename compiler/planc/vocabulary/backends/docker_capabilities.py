@@ -16,6 +16,7 @@ _SUPPORT: dict[str, Support] = {
     "signal": exact(
         "the container engine signals the container's init process, which forwards the signal"
     ),
+    "crash_child": exact("SIGKILL to the oldest child of the container's server"),
     "probe": exact("read from /proc for all processes of the container"),
     "throttle_cpu": exact(
         "CPU quota of the container's control group", "the minimum is 1 % of a core"

@@ -42,6 +42,7 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "restart": self_evident("the node runs again"),
     "pause": self_evident("the node is frozen"),
     "signal": EffectCounter("", "nothing is counted, because the reaction is up to the node"),
+    "crash_child": self_evident("the process is gone"),
     "partition": EffectCounter(_PACKETS.format("cut off"), _CHUNKS),
     "slow": EffectCounter(_PACKETS.format("late"), _CHUNKS),
     "drop": EffectCounter(_PACKETS.format("dropped")),

@@ -25,6 +25,7 @@ _SUPPORT: dict[str, Support] = {
     ),
     "pause": exact("all threads of the container are stopped"),
     "signal": exact("the signal goes to the first process of the container"),
+    "crash_child": impossible("the runner pod cannot see the processes of other pods"),
     "probe": impossible("the runner pod cannot see the processes of other pods"),
     "delete_pod": exact("the pod is deleted with its own grace period", _RELEASES),
     "evict": exact("the eviction API, which respects disruption budgets", _RELEASES),

@@ -22,6 +22,7 @@ _PROCESSES = {
     "restart": exact("a new process on the same data directory"),
     "pause": exact("SIGSTOP to all processes of the node"),
     "signal": exact("the signal is sent to the node's main process"),
+    "crash_child": exact("SIGKILL to the oldest child of the node's server"),
     "probe": exact("read from /proc for all processes of the node"),
     **WITHOUT_PODS,
 }

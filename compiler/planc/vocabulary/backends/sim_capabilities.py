@@ -29,6 +29,9 @@ SIM = Backend(
                 "signal": exact(
                     "the node's handler is called, or the signal's default action is taken"
                 ),
+                "crash_child": approximate(
+                    "a simulated node has no child, so the fault misses its target"
+                ),
                 "probe": approximate(
                     "descriptors and tasks are counted; memory cannot be attributed to a node"
                 ),
