@@ -13,6 +13,7 @@ from typing import Any
 
 from planc import model as m
 from planc.errors import UsageError, suggestion
+from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.hunt_faults import DELAY_KINDS, DISK_ERRORS, GENERATED_KINDS, KINDS_BY_NAME
 
 RELATED_KINDS = (
@@ -72,6 +73,12 @@ class FaultModel:
     """The same for the faults that only the points stage injects."""
     recovery_seconds: float = MIN_RECOVERY_SECONDS
     """The time in which a node must be ready again."""
+    is_called: bool = False
+    """Whether the scenario's workloads call it."""
+    call_timeout: float = 0.0
+    """The longest timeout in seconds that those workloads or their clients state."""
+    is_stock: bool = False
+    """Whether it is a third party's server, whose own bugs the project cannot fix."""
 
     def with_kind(self, kind: str, *, alone: bool = False) -> FaultModel:
         """Return the model for a trial with an unclaimed fault. A power cut may hit all nodes."""
@@ -129,7 +136,14 @@ def build_fault_models(
         for cluster in clusters
     }
     time_scales = _time_scales(plan, scenario, clusters)
+    workloads = [
+        workload
+        for run in m.walk(scenario)
+        for reference in (run.workloads if isinstance(run, m.Run) else ())
+        if isinstance(workload := plan.declaration(reference.key), m.Workload)
+    ]
     for cluster in clusters:
+        callers = [each for each in workloads if each.cluster.key == cluster.key]
         services = list(services_of(plan, [cluster]))
         tolerated, *others = (_tolerated_by(e, tested, cluster, in_stack) for e in services)
         for other in others:
@@ -154,6 +168,9 @@ def build_fault_models(
             recovery_seconds=max(
                 [MIN_RECOVERY_SECONDS, *(each.ready.within for each in services if each.ready)]
             ),
+            is_called=bool(callers),
+            call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
+            is_stock=not (callers or cluster.depends) and all(map(_is_ready_made, services)),
         )
         if not cluster.counted:
             yield replace(model, origin="its size is not known at compile time")
@@ -165,6 +182,24 @@ def build_fault_models(
             without = config.get("without", ())
             errors = DISK_ERRORS.difference(KINDS_BY_NAME[name] for name in without)
             yield replace(model, unclaimed=_unclaimed(model, without), unclaimed_at_points=errors)
+
+
+def _timeout(plan: m.Plan, workload: m.Workload) -> float:
+    match workload.timeout, plan.declaration(workload.client.key):
+        case m.Constant(value=int() | float() as seconds), _:
+            return seconds
+        case _, m.Client(timeout=timeout):
+            return timeout or 0.0
+    return 0.0
+
+
+def _is_ready_made(service: m.Service) -> bool:
+    """Return whether a service is a bundled one, or an image that the project does not build."""
+    if service.image is not None:
+        return service.image.context is None
+    if service.compose is not None:
+        return not any(each.key == "build" for each in service.compose.settings)
+    return service.folder == BUNDLED_FOLDER
 
 
 def _tolerated_by(
