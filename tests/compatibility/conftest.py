@@ -1,3 +1,3 @@
 """The stored releases are users' projects: tests run copies of them and never collect them."""
 
-collect_ignore = ["first_release", "second_release", "third_release", "fourth_release"]
+collect_ignore_glob = ["*_release"]

@@ -106,6 +106,34 @@ def test_a_released_simulator_keeps_every_shape_of_load(shapes, monkeypatch, tes
     assert digest(folder) == SHAPES[test][str(version)]
 
 
+SIMULATOR_8 = json.loads((Path(__file__).parent / "fifth_release/stored/digests.json").read_text())
+"""Digests of the same shapes, and of the tour of faults, as the fifth release ran them."""
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
+@pytest.mark.parametrize("shapes", ["recompiled"], indirect=True)
+@pytest.mark.parametrize("test", SIMULATOR_8["shapes"])
+def test_simulator_8_keeps_every_shape_of_load(shapes, monkeypatch, test):
+    project, names = shapes
+    monkeypatch.chdir(project)
+    chosen = options.Options(seed=5, simulator=8)
+
+    _, folder = run_scenario(names[test].planc_scenario, {}, chosen, options.Test(test))
+
+    assert digest(folder) == SIMULATOR_8["shapes"][test]
+
+
+@pytest.mark.nightly
+@pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
+@pytest.mark.parametrize("test", SIMULATOR_8["tour"])
+def test_simulator_8_keeps_every_fault(tmp_path, monkeypatch, test):
+    monkeypatch.chdir(shutil.copytree(RELEASE, tmp_path / "project"))
+
+    _, folder = run(Path.cwd() / "generated/faults/test_tour.py", test, simulator=8)
+
+    assert digest(folder) == SIMULATOR_8["tour"][test]
+
+
 FRAMING = """
 import asyncio
 

@@ -1,6 +1,6 @@
-"""Projects of the two releases that print 0.5.0 (commits ab0c5abb and 54ff704f) keep working.
+"""Projects of the releases that print 0.5.0 (commits ab0c5abb, 54ff704f, 17bcff09) keep working.
 
-`third_release/` and `fourth_release/` hold plans, generated modules and stored results as those
+`third_release/` to `fifth_release/` hold plans, generated modules and stored results as those
 releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
 without its log and its large pages. Its coverage data names the project's folder `/project`.
 Nothing in the folders is ever regenerated or edited.
@@ -22,7 +22,13 @@ pytestmark = pytest.mark.process
 MEASURED_IN = "/project"
 
 
-@pytest.fixture(params=["third_release", "fourth_release"])
+@pytest.fixture(
+    params=[
+        "third_release",
+        pytest.param("fourth_release", marks=pytest.mark.nightly),
+        "fifth_release",
+    ]
+)
 def project(request, tmp_path):
     """A copy of a release's project, without the loads that test_pinned_seeds.py runs."""
     release = Path(__file__).parent / request.param
