@@ -12,12 +12,12 @@ from pathlib import Path
 from planc import model as m
 from planc.cache import Inputs
 from planc.errors import UsageError
-from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, LibraryUse, Load, Step
+from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load, Step
 from planc.hunt.case_expansion import expand_cases
 from planc.hunt.check_selection import explain_checks
 from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
-from planc.hunt.compose_stacks import stack_use, with_compose_links
+from planc.hunt.compose_stacks import with_compose_links
 from planc.hunt.fault_model import (
     MIN_RECOVERY_SECONDS,
     FaultKinds,
@@ -30,6 +30,8 @@ from planc.hunt.fault_model import (
 )
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.invariant_collector import ServiceInvariants
+from planc.hunt.nested_loads import has_load, with_loads_at_top
+from planc.hunt.plan_namespace import PlanNamespace
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
 from planc.hunt.sent_operations import sent_operations
 from planc.hunt.statement_filter import (
@@ -66,7 +68,7 @@ _SETTLE_SECONDS = 5
 _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
-_NO_LOAD = "it has no `run` outside a block"
+_NO_LOAD = "it reaches no `run`"
 _CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
 _MAY_NAME_FILES = (
     n.Version,
@@ -165,16 +167,21 @@ class _PlanLoader:
             if excluded or backend not in (scenario.only_on or (backend,)):
                 unused[location] = f"it does not run on {backend}"
                 continue
-            has_load = any(isinstance(each, n.Run) for each in node.body)
-            if not has_load and not is_stack(clusters_of(self._plan, scenario)):
+            in_stack = is_stack(clusters_of(self._plan, scenario))
+            if not has_load(node) and not in_stack:
                 unused[location] = _NO_LOAD
                 continue
             unused[location] = "the values of its cases are not literals"
             bases = []
-            for plain, plan in self._expand(node, scenario):
-                unused[location] = "it has no cluster"
-                loaded = plain if has_load else _with_idle_period(plain)
-                bases.append(self._base_scenario(loaded, plan, plan.scenarios[index]))
+            names = PlanNamespace(self._facts.build, self._plan, node, scenario)
+            for case, plan in self._expand(node, scenario):
+                model = plan.scenarios[index]
+                plain = with_loads_at_top(names.with_unambiguous_nodes(case), model, names.reserved)
+                is_loaded = any(isinstance(each, n.Run) for each in plain.body)
+                unused[location] = "it has no cluster" if is_loaded else _NO_LOAD
+                if is_loaded or in_stack:
+                    loaded = plain if is_loaded else _with_idle_period(plain)
+                    bases.append(self._base_scenario(loaded, plan, model, names))
             if bases := [base for base in bases if base.fault_models]:
                 del unused[location]
                 yield from bases
@@ -195,24 +202,23 @@ class _PlanLoader:
             if plan is not None:
                 yield case, plan
 
-    def _base_scenario(self, node: n.Scenario, plan: m.Plan, scenario: m.Scenario) -> BaseScenario:
+    def _base_scenario(
+        self, node: n.Scenario, plan: m.Plan, scenario: m.Scenario, names: PlanNamespace
+    ) -> BaseScenario:
         has_faults, clusters = bool(faults_of(plan, scenario)), clusters_of(plan, scenario)
-        invariants = self._facts.invariants.for_clusters(clusters)
+        invariants = self._facts.invariants.for_clusters(clusters, names.clusters)
         selected = [each for each in select_statements(node, has_faults) if each not in invariants]
         runs = [each for each in selected if isinstance(each, n.Run)]
         target = max(
             runs, key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS)
         )
-        # Only some trials include the scenario's own faults.
-        always = [
-            part
-            for each in selected
-            for part in (each.workloads if isinstance(each, n.Run) else retained_parts(each))
-        ]
-        selected[:0] = retaining_steps(plan, node, clusters, always)
         steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
             steps.add(statement, is_target=statement is target)
+        # Shrinking removes checks, and only some trials include the scenario's own faults.
+        always: list[n.Node] = [workload for each in runs for workload in each.workloads]
+        retaining = list(retaining_steps(plan, scenario, names, always))
+        selected[:0] = retaining
         own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
         roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
         declarations = self._needed_declarations(roots)
@@ -223,6 +229,11 @@ class _PlanLoader:
         sources = {path: self._facts.sources[path] for path in paths}
         kept = [e for s in steps.steps for e in (s.invariants if isinstance(s, Load) else (s,))]
         notes = explain_checks(node, (*invariants, *kept), SyntaxPrinter(sources), has_faults)
+        models = build_fault_models(plan, scenario, self._facts.tested_faults, self._config)
+        models = names.fault_models(with_compose_links(models, self._file), [*always, *retaining])
+        operations = tuple(sent_operations(self._facts.build, plan, target, names.translate))
+        libraries = tuple(names.uses((*roots, *declarations)))
+        uses = tuple(map(names.unhidden, libraries))
         return BaseScenario(
             plan=plan.path,
             line=node.span.line,
@@ -230,7 +241,7 @@ class _PlanLoader:
             header=tuple(
                 each for each in header if _has_keyword(each, "owner", "tags", "severity", "stress")
             ),
-            uses=tuple(self._needed_libraries((*roots, *declarations))),
+            uses=uses,
             declarations=declarations,
             settings=tuple(
                 each
@@ -241,21 +252,14 @@ class _PlanLoader:
             covers=next(
                 (e for e in node.body if isinstance(e, n.Ids) and e.word == "covers"), None
             ),
-            steps=tuple(steps.steps),
-            target_index=steps.target_index,
+            steps=(*retaining, *steps.steps),
+            target_index=len(retaining) + steps.target_index,
             invariants=invariants,
-            fault_models=tuple(
-                with_compose_links(
-                    build_fault_models(plan, scenario, self._facts.tested_faults, self._config),
-                    self._file,
-                )
-            ),
+            fault_models=tuple(models),
             services=frozenset(each.key for each in services),
             planted_bugs=frozenset(plant.name for each in services for plant in each.plants),
-            uses_local_files=any(
-                isinstance(e, _MAY_NAME_FILES) or _has_keyword(e, "chart", "manifests")
-                for e in walk((roots, declarations))
-            ),
+            uses_local_files=uses != libraries
+            or any(map(_may_name_file, walk((roots, declarations)))),
             routes_to_any_node=any(
                 getattr(plan.declaration(each.client.key), "route", "") == "any"
                 for each in workloads
@@ -268,7 +272,7 @@ class _PlanLoader:
             has_faults=has_faults,
             planned_workloads=tuple(e for e in declarations if isinstance(e, n.Workload)),
             notes=tuple(notes),
-            operations=tuple(sent_operations(self._facts.build, plan, target, workloads)),
+            operations=operations,
             declared_names=frozenset(
                 filter(
                     None,
@@ -314,17 +318,6 @@ class _PlanLoader:
             if isinstance(each, n.Extend) or declared_name(each) in needed
         )
 
-    def _needed_libraries(self, roots: tuple[n.Node, ...]) -> Iterator[LibraryUse]:
-        needed = frozenset(names_in(roots))
-        for use in self._file.uses:
-            alias = use.node.alias.id if use.node.alias else None
-            exported = [alias] if alias else map(declared_name, use.file.tree.declarations)
-            parts = (each for file in use.file.reach() for each in file.tree.declarations)
-            is_required = any(isinstance(each, n.UseStack | n.Extend) for each in parts)
-            if (names := needed.intersection(exported)) or is_required:
-                yield LibraryUse(use.file.path, alias, names, is_required=is_required)
-        yield from map(stack_use, self._file.stacks)
-
 
 class _Steps:
     """Converts the selected statements of a scenario into the steps of a base scenario."""
@@ -352,7 +345,7 @@ class _Steps:
         elif is_cross_service_check(statement):
             self.steps.append(_with_longer_bound(statement))
         elif (
-            isinstance(statement, n.Abort)
+            isinstance(statement, n.Abort | n.Mark)
             or is_history_check(statement)
             or not any(isinstance(e, Load) for e in self.steps)
         ):
@@ -418,6 +411,17 @@ def _with_longer_bound(check: n.Node) -> n.Node:
         return check
     within = quantity(round(MIN_RECOVERY_SECONDS), "s")
     return with_fields(check, expectation=with_fields(check.expectation, within=within))
+
+
+def _may_name_file(node: n.Node) -> bool:
+    match node:
+        case n.Values(kind="python") | n.Generated(form="python"):
+            return True
+        case n.Call(function=n.Name(id="schema_file")):
+            return True
+        case n.HttpCall():
+            return node.multipart is not None
+    return isinstance(node, _MAY_NAME_FILES) or _has_keyword(node, "chart", "manifests")
 
 
 def _has_keyword(node: n.Node, *keywords: str) -> bool:

@@ -38,6 +38,8 @@ def explain_checks(
                 continue
             if check is not statement:
                 reason = _why_nested_is_omitted(check, has_faults)
+            elif is_declared(check):
+                reason = "a mark of its window is in a block whose times the hunt replaces"
             elif any(map(is_declared, walk(scenario))):
                 reason = "the scenario declares its invariants, and this is not one of them"
             elif not after_load and not isinstance(check, n.Always | n.Never):

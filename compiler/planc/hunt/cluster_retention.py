@@ -9,18 +9,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from planc import model as m
-from planc.hunt.syntax_node_helpers import GENERATED, call, name, quantity, words_in
+from planc.hunt.fault_model import clusters_of
+from planc.hunt.plan_namespace import PlanNamespace
+from planc.hunt.syntax_node_helpers import GENERATED, call, dotted, quantity
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
 
 
 def retaining_steps(
-    plan: m.Plan, scenario: n.Scenario, clusters: Sequence[m.Cluster], kept: Sequence[n.Node]
+    plan: m.Plan, scenario: m.Scenario, names: PlanNamespace, kept: Sequence[n.Node]
 ) -> Iterator[n.WaitUntil]:
     """Yield a step that names each cluster which the `kept` statements would not start."""
-    words = words_in(tuple(kept))
-    started = _closure(plan, (each.key for each in plan.declarations if each.name in words))
-    own = {each.name.id for each in scenario.body if isinstance(each, n.Cluster)}
+    clusters = clusters_of(plan, scenario)
+    started = _closure(plan, (each.key for each in names.symbols_in(kept)))
+    own = {each.name for each in scenario.own_clusters}
     # A cluster is declared after its dependencies, which start with it.
     for cluster in reversed(clusters):
         stack_runs = cluster.stack and any(
@@ -28,7 +29,7 @@ def retaining_steps(
         )
         if cluster.key not in started and cluster.name not in own and not stack_runs:
             started |= _closure(plan, [cluster.key])
-            count = call("count", call("nodes", _as_written(scenario, cluster.name)))
+            count = call("count", call("nodes", dotted(names.clusters[cluster.name])))
             condition = n.Binary(GENERATED, ">", count, n.Number(GENERATED, 0))
             yield n.WaitUntil(GENERATED, condition, quantity(1, "s"))
 
@@ -40,9 +41,3 @@ def _closure(plan: m.Plan, keys: Iterable[str]) -> set[str]:
             found.add(key)
             pending += m.references(plan.find(key))
     return found
-
-
-def _as_written(scenario: n.Scenario, cluster: str) -> n.Expr:
-    """Return a cluster's name, with the alias of its library if the scenario uses one."""
-    qualified = (e for e in walk(scenario) if isinstance(e, n.Attribute) and e.name == cluster)
-    return next(qualified, name(cluster))

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from planc import model as m
 from planc.analysis.target_resolver import POD_KINDS
 from planc.hunt.base_scenario import BaseScenario, Step
-from planc.hunt.syntax_node_helpers import duration, name, words_in
+from planc.hunt.syntax_node_helpers import duration, name, names_in, words_in
 from planc.hunt.syntax_printer import Sources, SyntaxPrinter
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
@@ -102,6 +102,7 @@ def apply_cluster_variants(
         if (
             variant.services == base.services
             and _service_names(cluster) <= service_names
+            and _free_names(cluster) <= _free_names(original)
             and len(variant.nodes) >= min(_MIN_NODES, len(model.nodes))
             and printer.one_line(cluster) != printer.one_line(original)
         ):
@@ -113,6 +114,12 @@ def apply_cluster_variants(
                 fault_models=(replace(model, nodes=variant.nodes),),
                 sources=sources,
             )
+
+
+def _free_names(cluster: n.Cluster) -> set[str]:
+    """Return the names that the cluster's own plan must provide."""
+    values = (e.arguments[-1:] if isinstance(e, n.Setting) else e for e in cluster.body)
+    return set(names_in(tuple(values)))
 
 
 def _names_target(line: n.Node) -> bool:

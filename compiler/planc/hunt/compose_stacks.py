@@ -27,7 +27,7 @@ def stack_use(used: UsedStack) -> LibraryUse:
 
 
 def with_compose_links(models: Iterable[FaultModel], file: SourceTree) -> Iterator[FaultModel]:
-    """Add the dependencies that a service names only in its settings, and qualify all names."""
+    """Add the dependencies that a service names only in its settings."""
     links = {
         plan_name(name): tuple(map(plan_name, others))
         for each in file.reach()
@@ -35,21 +35,6 @@ def with_compose_links(models: Iterable[FaultModel], file: SourceTree) -> Iterat
         if used.stack is not None
         for name, others in service_links(used.stack).items()
     }
-    qualified = dict(_qualified_names(file))
     for model in models:
         found = dict.fromkeys((*model.dependencies, *links.get(model.cluster, ())))
-        model = replace(model, dependencies=tuple(qualified.get(each, each) for each in found))
-        if group := qualified.get(model.cluster):
-            nodes = tuple(f"{group}.{node.rpartition('.')[2]}" for node in model.nodes)
-            model = replace(model, cluster=group, nodes=nodes)
-        yield model
-
-
-def _qualified_names(file: SourceTree) -> Iterator[tuple[str, str]]:
-    """Yield the groups that a plan can name only through an alias, as in `shop.api`."""
-    aliased = [(used.node.alias, used) for used in file.stacks]
-    for use in file.uses:
-        aliased += [(use.node.alias, used) for each in use.file.reach() for used in each.stacks]
-    for alias, used in aliased:
-        if alias and used.stack:
-            yield from ((e, f"{alias.id}.{e}") for e in map(plan_name, used.stack.services))
+        yield replace(model, dependencies=tuple(found))

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from planc import model as m
 from planc.hunt.fault_model import clusters_of, faults_of
-from planc.hunt.syntax_node_helpers import name
+from planc.hunt.syntax_node_helpers import dotted, name
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, walk
@@ -39,11 +39,13 @@ class ServiceInvariants:
                         template = _with_placeholder(statements[span], references)
                         self._by_services[frozenset(clusters[key].node_services)][template] = None
 
-    def for_clusters(self, clusters: Iterable[m.Cluster]) -> tuple[n.Node, ...]:
+    def for_clusters(
+        self, clusters: Iterable[m.Cluster], names: Mapping[str, str]
+    ) -> tuple[n.Node, ...]:
         """Return the invariants of the clusters' services, applied to these clusters."""
         return tuple(
             dict.fromkeys(
-                _with_cluster(template, cluster.name)
+                _with_cluster(template, names[cluster.name])
                 for cluster in clusters
                 for template in self._by_services.get(frozenset(cluster.node_services), ())
             )
@@ -72,4 +74,4 @@ def _with_placeholder(statement: n.Node, references: set[Span]) -> n.Node:
 
 
 def _with_cluster(template: n.Node, cluster: str) -> n.Node:
-    return substitute(template, lambda node: name(cluster) if node == _CLUSTER else None)
+    return substitute(template, lambda node: dotted(cluster) if node == _CLUSTER else None)

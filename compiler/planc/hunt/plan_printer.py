@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import pairwise
 
 from planc.format import format_source
-from planc.hunt.base_scenario import Load, Step
+from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -40,7 +40,8 @@ def print_plan(
     scenario than its base, so it does not inherit `covers`.
     """
     printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
-    return format_source("\n".join(printer.lines(comments, allowed_rules, title)))
+    text = "\n".join(printer.lines(comments, allowed_rules, title))
+    return format_source(_without_unused_libraries(text, trial.base.uses))
 
 
 def fault_keywords(trial: Trial) -> list[str]:
@@ -72,15 +73,13 @@ class _PlanPrinter:
         fixed += (each for fault in trial.schedule for each in fault.statements)
         steps = _without_unused(base.steps, fixed)
         declarations = _without_unused(base.declarations, [*fixed, *steps])
-        used = _names([*fixed, *steps, *declarations])
 
         yield from (f"# {comment}" for comment in comments)
         header = "\n".join((" {", *map(text, base.header), "}")) if base.header else ""
         yield from (f'plan "{FINDING_TITLE_PREFIX}{title}"{header}', "")
         for use in base.uses:
-            if use.is_required or use.names & used:
-                path = bundled_libraries.written(use.path)
-                yield f'use "{path}"{use.options}' + (f" as {use.alias}" if use.alias else "")
+            path = bundled_libraries.written(use.path)
+            yield f'use "{path}"{use.options}' + (f" as {use.alias}" if use.alias else "")
         yield ""
         for declaration in declarations:
             yield from (*self._step(declaration), "")
@@ -160,6 +159,16 @@ class _PlanPrinter:
 
     def _time(self, milliseconds: int) -> str:
         return self._syntax.text(duration(milliseconds))
+
+
+def _without_unused_libraries(text: str, uses: Sequence[LibraryUse]) -> str:
+    """Any printed statement may name a cluster, so only the whole plan shows what is used."""
+    declarations = parse(from_text(text, ""))[0].declarations
+    used = set(names_in(declarations[len(uses) :]))
+    for use, line in reversed(list(zip(uses, declarations, strict=False))):
+        if not use.is_required and used.isdisjoint(use.names):
+            text = text[: line.span.start] + text[line.span.end + 1 :]
+    return text
 
 
 def _without_unused(items: Sequence[Step], referrers: Sequence[Step]) -> list[Step]:

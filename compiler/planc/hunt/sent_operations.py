@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from planc import model as m
 from planc.analysis.operation_checks import uses_keys, writes_values
-from planc.hunt.syntax_node_helpers import declared_name, name
+from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
-from planc.syntax.traversal import substitute
 from planc_vocabulary.operation_semantics import (
     GENERATED_ROLES,
     Meaning,
@@ -19,6 +18,8 @@ from planc_vocabulary.operation_semantics import (
     parse_meaning,
 )
 
+Translate = Callable[[n.Node, FileSymbols], n.Node]
+"""Rewrites a part of a file's declaration with the names of a generated plan."""
 _COMMON_SETTINGS = ("client", "timeout", "nodes")
 _DEFAULT_KEYS = "10"
 
@@ -35,43 +36,35 @@ class SentOperation:
     """The lines of its workload that concern neither the amount of load nor the mix."""
     large_settings: tuple[str, ...]
     """The same with the largest values that the workload sends."""
-    libraries: tuple[str, ...]
-    """The libraries whose names those lines need, besides those that the plan uses."""
 
 
 def sent_operations(
-    build: Build, plan: m.Plan, run: n.Run, workloads: Sequence[m.Workload]
+    build: Build, plan: m.Plan, run: n.Run, translate: Translate
 ) -> Iterator[SentOperation]:
-    """`workloads` are the models of all workloads of the scenario."""
     for reference in run.workloads:
-        alias, _, own_name = reference.id.rpartition(".")
-        workload = next(each for each in workloads if each.key.rpartition("#")[2] == own_name)
-        yield from _of_workload(build, plan, workload, alias, own_name)
+        symbol = build.analyzer.files[plan.path].find(reference.id)
+        assert symbol is not None
+        yield from _of_workload(build, plan, symbol, reference.id, translate)
 
 
 def _of_workload(
-    build: Build, plan: m.Plan, workload: m.Workload, alias: str, own_name: str
+    build: Build, plan: m.Plan, symbol: Symbol, written: str, translate: Translate
 ) -> Iterator[SentOperation]:
-    file = build.project.load(workload.span.path)
-    declared = {declared_name(each): each for each in file.tree.declarations}
-    node, client = declared[own_name], plan.declaration(workload.client.key)
+    node, workload, own_name = symbol.node, symbol.model, symbol.name
     assert isinstance(node, n.Workload)
+    assert isinstance(workload, m.Workload)
+    client = plan.declaration(workload.client.key)
     assert isinstance(client, m.Client)
-    printer = SyntaxPrinter({file.path: build.source(file.path).text})
-
-    def qualified(part: n.Node) -> n.Node | None:
-        is_local = alias and isinstance(part, n.Name) and part.id in declared
-        return name(f"{alias}.{printer.text(part)}") if is_local else None
+    printer = SyntaxPrinter({symbol.file.path: build.source(symbol.file.path).text})
 
     def text(part: n.Node) -> str:
-        return printer.text(qualified(part) or substitute(part, qualified))
+        return printer.text(translate(part, symbol.file))
 
     keys = next((each for each in node.body if isinstance(each, n.Keys)), None)
     count = text(keys.count) if keys else _DEFAULT_KEYS
     key_name = keys.name.id if keys and keys.name else own_name
     values = next((each for each in node.body if isinstance(each, n.Values)), None)
     common = [text(each) for each in node.body if _is_common(each)]
-    uses = () if file.path == plan.path else file.uses
     shares = dict(workload.mix)
     for operation in (each for each in client.operations if not shares or shares.get(each.name)):
         meaning = infer_from_names(operation.name, operation.parameters)
@@ -84,13 +77,12 @@ def _of_workload(
         yield SentOperation(
             operation.name,
             meaning.verb,
-            f"{alias}.{own_name}" if alias else own_name,
+            written,
             text(node.cluster),
             key_name,
             uses_keys(meaning),
             (*common, *own, *usual),
             (*common, *own, *large),
-            tuple(each.file.path for each in uses if not each.node.alias),
         )
 
 

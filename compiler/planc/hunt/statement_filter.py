@@ -30,9 +30,15 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     after_load = after_fault = False
     is_guess = not any(map(is_declared, walk(scenario)))
     required = _declared_with_inputs(scenario)
+    marks = {each.name for each in scenario.body if isinstance(each, n.Mark)}
+    needed_marks = marks_of(tuple(scenario.body[index] for index in required))
     for index, statement in enumerate(scenario.body):
         if isinstance(statement, n.Run):
             keep = after_load = True
+        elif isinstance(statement, n.Mark):
+            keep = statement.name in needed_marks
+        elif not marks_of(statement) <= marks:
+            keep = False
         elif (
             index in required
             or isinstance(statement, n.Wait | n.Abort)
@@ -68,6 +74,13 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     return _without_unused(selected)
 
 
+def marks_of(root: object) -> set[n.Text]:
+    """Return the marks that the windows in some statements need from outside."""
+    windows = (each for each in walk(root) if isinstance(each, n.Window))
+    own = {each.name for each in walk(root) if isinstance(each, n.Mark)}
+    return {mark for each in windows for mark in (each.start, each.end) if mark} - own
+
+
 def is_declared(node: n.Node) -> bool:
     """Return whether a statement is a check with the word `invariant`."""
     return getattr(node, "invariant", False)
@@ -81,7 +94,7 @@ def has_declared(statement: n.Node) -> bool:
 
 
 def _declared_with_inputs(scenario: n.Scenario) -> set[int]:
-    """Return the positions of the declared invariants, and of the variables that they need."""
+    """Return the positions of the declared invariants, and of the variables that steps need."""
     positions, needed = set[int](), set[str]()
     for index, statement in reversed(list(enumerate(scenario.body))):
         if has_declared(statement) or (
@@ -89,8 +102,8 @@ def _declared_with_inputs(scenario: n.Scenario) -> set[int]:
         ):
             positions.add(index)
             needed.update(names_in(statement))
-        elif isinstance(statement, n.Run):
-            needed.update(names_in(tuple(filter(is_declared, statement.body))))
+        elif isinstance(statement, n.Run | n.Wait | n.Abort | n.Always | n.Never):
+            needed.update(names_in(retained_parts(statement)))
     return positions
 
 

@@ -5,7 +5,7 @@ generates.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -23,6 +23,20 @@ UPGRADE_KINDS = ("upgrade", "roll_back")
 
 def name(identifier: str) -> n.Name:
     return n.Name(GENERATED, identifier)
+
+
+def dotted(written: str) -> n.Expr:
+    """Return `db` or `lib.db` as the parser does in an expression."""
+    owner, _, last = written.rpartition(".")
+    return n.Attribute(GENERATED, dotted(owner), last) if owner else name(last)
+
+
+def unused_name(wanted: str, taken: Container[str]) -> str:
+    found, suffix = wanted, 1
+    while found in taken:
+        suffix += 1
+        found = f"{wanted}_{suffix}"
+    return found
 
 
 def number(value: float) -> n.Number:

@@ -89,6 +89,14 @@ class SyntaxPrinter:
         match node:
             case n.Name(id=identifier):
                 return identifier
+            case n.Attribute(value=owner, name=member):
+                return f"{text(owner)}.{member}"
+            case n.Index(value=items, index=index):
+                return f"({text(items)})[{text(index)}]"
+            case n.Unary(op=op, operand=operand):
+                return f"{op} ({text(operand)})"
+            case n.Let(name=variable, value=assigned):
+                return f"let {text(variable)} = {text(assigned)}"
             case n.Number(value=value):
                 return _number(value)
             case n.Quantity(value=value, unit=unit):

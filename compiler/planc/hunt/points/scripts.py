@@ -16,7 +16,7 @@ from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.points.subjects import Subject
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.statement_filter import is_history_check
-from planc.hunt.syntax_node_helpers import CHECKS, name, names_in, words_in
+from planc.hunt.syntax_node_helpers import CHECKS, name, words_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.source.load import from_text
@@ -147,14 +147,7 @@ class Scripts:
         follow_up = [*self._follow_up()] if any(map(is_history_check, walk(tuple(rest)))) else []
         setup = (*base.steps[: base.target_index], *self._other_operations(checks))
         before = (*setup, self._warm_up, *pause)
-        paths = dict.fromkeys(path for each in base.operations for path in each.libraries)
-        own = [use.path for use in base.uses if not use.alias]
-        needed = frozenset(names_in(tuple(self._workloads.values())))
-        uses = [
-            LibraryUse(base.plan, None, frozenset(), is_required=True),
-            *base.uses,
-            *(LibraryUse(path, None, needed) for path in paths if path not in own),
-        ]
+        uses = [LibraryUse(base.plan, None, frozenset(), is_required=True), *base.uses]
         return replace(
             base,
             uses=tuple(uses),
