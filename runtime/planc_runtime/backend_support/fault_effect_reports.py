@@ -19,6 +19,7 @@ _NO_NEW_CONNECTION = (
 _NO_OPEN_CONNECTION = (
     "no connection was open on {where}; use a client that keeps its connections open"
 )
+_NO_REPLY = "no reply crossed {where} during the fault; add a load that reaches these nodes"
 _NOT_QUEUED = "no packet was queued on {where}; increase the load or lower the rate"
 _NOT_HIT = (
     "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
@@ -28,6 +29,8 @@ _LINK_COUNTERS = {
     "cut": ("packets", "cut off", _NO_TRAFFIC),
     "refuse": ("connections", "refused", _NO_NEW_CONNECTION),
     "reset": ("connection endpoints", "reset", _NO_OPEN_CONNECTION),
+    "forget": ("connections", "lost", _NO_OPEN_CONNECTION),
+    "cut_replies": ("replies", "cut short", _NO_REPLY),
     "delay": ("packets", "delayed", _NO_TRAFFIC),
     "jitter": ("packets", "delayed", _NO_TRAFFIC),
     "loss": ("packets", "dropped", _NOT_HIT),

@@ -35,6 +35,12 @@ class NoResponse(Exception):
     """What the server said, for the fields of the reply."""
 
 
+class HungUp(NoResponse):
+    """A fault made the client give up."""
+
+    word = "the client hung up"
+
+
 class Unsendable(NotSent):
     """An argument cannot be encoded, so the request was not sent to any node."""
 

@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from planc_runtime.clients import http_redirects
-from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.errors import HungUp, NoResponse, NotSent
 from planc_runtime.clients.exchange_text import operation_text
 from planc_runtime.clients.fast_path_sender import Sender
 from planc_runtime.clients.outcome import reply_for_error
@@ -73,6 +73,9 @@ class RoutedConnection:
         self._left: Endpoint | None = None
         """A node that the client has left without an error, so that its connection is open."""
         self._fast_path = transport if isinstance(transport, FastPathTransport) else None
+        self._ask: Callable[[Endpoint, OperationSpec, Scope], Awaitable[Reply]] = transport.ask
+        if spec.hang_ups is not None:
+            self._fast_path, self._ask = None, partial(spec.hang_ups.ask, transport)
         self._permanent = False
         """True if the last refusal was permanent."""
         self._chosen = False
@@ -213,7 +216,7 @@ class RoutedConnection:
         """Send to one node. Return the reply, and whether a retry on another node is safe."""
         try:
             async with asyncio.timeout(max(0.0, deadline - self._clock())):
-                reply = await self._transport.ask(endpoint, operation_spec, scope)
+                reply = await self._ask(endpoint, operation_spec, scope)
         except TimeoutError:
             reply, can_retry = (
                 reply_for_error(self._spec, "timeout", sent=self._transport.sent),
@@ -224,6 +227,9 @@ class RoutedConnection:
             of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
             reply, can_retry = _explained(of_refusal, error), True
             self._permanent = error.lasting
+        except HungUp as error:
+            # The node did nothing wrong, so the client stays, and no `fail on` applies.
+            reply, can_retry = _explained(Reply(Outcome.UNKNOWN), error), False
         except NoResponse as error:
             of_loss = reply_for_error(self._spec, "connection lost", sent=True)
             reply, can_retry = _explained(of_loss, error), False

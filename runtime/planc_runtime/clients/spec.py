@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from planc_runtime.clients.dialogue import DialogueSpec
     from planc_runtime.clients.error_samples import ErrorSamples
     from planc_runtime.clients.flow_steps import FlowSpec
+    from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_cookies import CookieJar
 
 Scope = Mapping[str, Any]
@@ -268,3 +269,5 @@ class ClientSpec:
     """The sample of errors, which all clients of a run share. A step quotes its own."""
     refusal_wait: float = 0.0
     """Seconds for which a stream that was refused waits for the body of the refusal."""
+    hang_ups: HangUps | None = field(default=None, compare=False)
+    """Set if a fault of the scenario makes clients hang up, which the fast path cannot do."""

@@ -21,7 +21,7 @@ from planc_vocabulary.faults import HOOKED_FAULTS
 LINK_FAULTS = frozenset(
     {
         "partition", "partition_one_way", "bridge", "isolate", "slow", "drop", "duplicate",
-        "reorder", "corrupt", "limit", "flap", "refuse", "cut",
+        "reorder", "corrupt", "limit", "flap", "refuse", "cut", "cut_mid_reply",
     }
 )  # fmt: skip
 HOOKS = frozenset({"lie", "equivocate", "replay", "silence", "corrupt_messages"})
@@ -67,6 +67,14 @@ async def _apply(
             return await process_faults.on_each(
                 nodes, partial(process_faults.lose_unsynced, topology=topology, pattern=pattern)
             )
+        case "hang_up":
+            from planc_runtime.faults.hang_ups import hang_up
+
+            return hang_up(targets, fault.port, topology)
+        case "cut_silently":
+            # Each node has its own handle, so that healing one cuts no new connection of another.
+            alone = [Targets(((node,),), targets.amounts) for node in nodes]
+            return [(await link_faults.impair(fault, each, topology, rng))[0] for each in alone]
         case kind if kind in LINK_FAULTS:
             return await link_faults.impair(fault, targets, topology, rng)
         case kind if kind in HOOKS:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from random import Random
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.backend import World
@@ -14,6 +14,9 @@ from planc_runtime.plan.actions import Action
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.upgrades import Upgrade
+
+if TYPE_CHECKING:
+    from planc_runtime.faults.hang_ups import Switches
 
 
 class FaultTarget(NodeView, Protocol):
@@ -58,6 +61,8 @@ class FaultTopology(Protocol):
 
     @property
     def world(self) -> World: ...
+    @property
+    def hang_up_switches(self) -> Switches: ...
 
     def nodes(self) -> Sequence[FaultTarget]:
         """Return all nodes of the scenario, in the order of their clusters."""

@@ -81,7 +81,7 @@ def _links(fault: Fault, targets: Targets, outside: Collection[str]) -> Pairs:
             return frozenset(both_ways(sides[0], outside))
         case "refuse":
             return frozenset(one_way(sides[1] if len(sides) > 1 else outside, sides[0]))
-        case "silence" | "corrupt_messages":
+        case "silence" | "corrupt_messages" | "cut_silently" | "cut_mid_reply":
             return frozenset(one_way(sides[0], outside))
     assert fault.links is not None, fault.kind
     match fault.links.kind:
@@ -123,6 +123,10 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
             return LinkRule(refuse=True)
         case "cut":
             return LinkRule(reset=True)
+        case "cut_silently":
+            return LinkRule(forget=True)
+        case "cut_mid_reply":
+            return LinkRule(cut_replies=True)
         case "corrupt_messages":
             return LinkRule(corrupt=1.0)
         case _:
@@ -169,6 +173,8 @@ async def impair(
         # Connections are reset once, so the fault does not stay active.
         healed = await handle.heal()
         return [CallbackHandle(replace(handle.evidence, effect=healed.effect))]
+    if fault.kind == "cut_silently":
+        return [handle]  # Later clients have only new connections.
     return [ExtendableHandle(handle, known, links_to, apply, linkless=not pairs)]
 
 

@@ -248,8 +248,8 @@ class SendsSignals(Protocol):
 
 @runtime_checkable
 class HasLinks(Protocol):
-    """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse and
-    cut.
+    """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse, cut,
+    cut_silently and cut_mid_reply.
     """
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:

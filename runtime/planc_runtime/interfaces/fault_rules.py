@@ -33,6 +33,12 @@ class LinkRule:
     rate: float | None = None
     retransmit: float | None = None
     """The upper limit of TCP's retransmission timeout. This is a setting and not a fault."""
+    forget: bool = False
+    """The open connections lose their packets in both directions. When the rule is healed, the
+    first host of each pair discards its ends and sends nothing. No other field is set."""
+    cut_replies: bool = False
+    """On the connections that the first host of each pair has accepted, a part of its next data
+    arrives, followed by FIN. No other field is set."""
 
 
 @dataclass(frozen=True, slots=True)

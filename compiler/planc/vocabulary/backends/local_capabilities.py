@@ -82,8 +82,8 @@ _NETNS: dict[str, Support] = {
     "limit": exact("frames are queued in the switch"),
     "refuse": exact("RST from the target's firewall"),
     "cut": exact("both ends are reset (SOCK_DESTROY)"),
-    "cut_silently": exact("the target's firewall drops the packets, and its sockets are destroyed"),
-    "cut_mid_reply": exact("the reply is held back, and a part of it is delivered with FIN"),
+    "cut_silently": exact("frames are dropped, and then the target's sockets are destroyed"),
+    "cut_mid_reply": exact("the switch delivers a part of the reply, and then FIN"),
     "on_port": exact(
         "the receiver's firewall drops or refuses the port's packets; for other faults, all "
         "frames of the link pass the switch, which impairs those of the port"

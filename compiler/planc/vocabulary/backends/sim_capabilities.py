@@ -49,7 +49,10 @@ SIM = Backend(
                 "limit": exact("packets are queued on the link"),
                 "refuse": exact("a SYN gets an RST"),
                 "cut": exact("both ends receive an RST"),
-                "cut_silently": exact("segments are lost, and then the target's end is discarded"),
+                "cut_silently": exact(
+                    "segments are lost, and then the target's end is discarded",
+                    "TCP keepalive is not simulated",
+                ),
                 "cut_mid_reply": exact("a part of the reply is delivered, and then FIN"),
                 "hang_up": exact("the client gives up as it does after a timeout"),
                 "on_port": exact("the fault applies to TCP and UDP packets to and from the port"),

@@ -19,4 +19,6 @@ def detect(
     """Derive the capabilities of a world from its test network and the engine's information."""
     limits = limits_of(engine)
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
-    return (_LIFECYCLE | network_capabilities | {_QUOTA}) - limits.keys(), reasons | limits
+    return (
+        _LIFECYCLE | network_capabilities | {_QUOTA, "hang_up"}
+    ) - limits.keys(), reasons | limits

@@ -47,7 +47,7 @@ from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.io_steps import AT_STEP
 
-ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
+ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe", "hang_up"})
 """The capabilities that every host and network mode has."""
 
 _NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced", AT_STEP})

@@ -47,6 +47,8 @@ def impair_links(
     where = _names(links)
     if ports is not None:
         where = fault_effect_reports.on_port(where, ordered, ports)
+    if rule.forget or rule.cut_replies:
+        return _cut_connections(network, links, rule, ports, where)
     before = _counts(links, ports)
     reset = network.impair(links, rule, ports)
     proof = f"{_describe_rule(rule)} on {where} since {network.loop.now:.3f} s"
@@ -64,6 +66,22 @@ def impair_links(
         return replace(healed, effect=effect)
 
     return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)
+
+
+def _cut_connections(
+    network: Network, links: list[Link], rule: LinkRule, ports: Ports | None, where: str
+) -> SimFaultHandle:
+    from planc_runtime.backends.sim.connection_faults import cut_replies, cut_silently
+
+    end = (cut_silently if rule.forget else cut_replies)(network, links, ports)
+
+    def undo() -> Evidence:
+        counts = end()
+        healed = installed(f"{where} healed at {network.loop.now:.3f} s", **counts)
+        return replace(healed, effect=fault_effect_reports.link_effect(rule, where, counts))
+
+    what = "open connections are lost" if rule.forget else "replies are cut short"
+    return SimFaultHandle(installed(f"{what} on {where} since {network.loop.now:.3f} s"), undo)
 
 
 def _counts(links: list[Link], ports: Ports | None) -> Counter[str]:

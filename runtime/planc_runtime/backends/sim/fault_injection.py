@@ -43,7 +43,7 @@ FULL_SPEED = 50e-6
 
 _NODES = {"crash", "stop", "restart", "pause", "signal", "probe", "at_step"}
 _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
-_CONNECTIONS = {"refuse", "cut", "on_port"}
+_CONNECTIONS = {"refuse", "cut", "cut_silently", "cut_mid_reply", "hang_up", "on_port"}
 _CLOCKS = {"skew", "jump", "drift"}
 _DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
 _LIMIT_COUNTERS = ("starved", "stopped")

@@ -32,6 +32,8 @@ class Network:
         """What stands for a host in the seeds of its links, if its name must not matter."""
         self._links: dict[tuple[str, str], Link] = {}
         self.messages = MessageLog()
+        self.reply_cutters: list[Callable[[StreamTransport], None]] = []
+        """The active faults that may divert an end which is about to send data."""
 
     def add(self, host: Host) -> None:
         self.hosts[host.name] = host
@@ -68,6 +70,8 @@ class Network:
         arrive: Callable[..., object],
         args: tuple[Any, ...],
         size: int,
+        *,
+        diverts: bool = True,
     ) -> tuple[float, float | None]:
         """Deliver a TCP segment to the other end of its connection, preserving order.
 
@@ -76,6 +80,12 @@ class Network:
         link, now = sender.link, self.loop.now
         if sender.process.busy_until > now:
             now = sender.process.busy_until
+        if self.reply_cutters and args and args[0]:
+            for cutter in self.reply_cutters:
+                cutter(sender)
+        if sender.diversion is not None and diverts:
+            sender.diversion(arrive, args)
+            return now, None
         if link.stops:
             link.counts["sent"] += 1
             link.lose()

@@ -118,6 +118,7 @@ class Handshake:
         near = opened(network, self.process, forward, reverse, SimSocket(local, remote))
         server = accepted(network, listener.process, reverse, forward, SimSocket(remote, local))
         near.peer, server.peer = server, near
+        server.is_accepted = True
         if self.loop.behaviour.socket_states:
             server.sock.inherit(listener.sock)
             server.port = target.ports.accept(

@@ -42,6 +42,9 @@ class StreamTransport(_FlowControlMixin):
 
     _start_tls_compatible = True
     peer: StreamTransport
+    is_accepted = False
+    diversion: Callable[[Callable[..., object], tuple[Any, ...]], None] | None = None
+    """Takes the segments of this end instead of the network, after a fault of its connection."""
     port: Accepted | None = None
     """An accepted end's claim on its listener's port."""
     watcher: Callable[[], None] | None = None

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import takewhile
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.credentials import command_of, environment_of
@@ -62,6 +62,9 @@ from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, S
 from planc_vocabulary.port_selection import having_port, port_number
 from planc_vocabulary.simulator_versions import STRESS_RUNS
 
+if TYPE_CHECKING:
+    from planc_runtime.clients.hang_ups import HangUps
+
 _REFUSAL_WAIT = 0.25
 """Many servers write the body of a response just after its head."""
 
@@ -78,6 +81,7 @@ class ClientFactory:
     config: ScenarioConfig
     second_logins: SecondLogins
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
+    _hang_ups: dict[Client, HangUps] = field(default_factory=dict)
 
     def client_spec(
         self, client: Client, timeout: Any = None, part: int = 0, host: str | None = None
@@ -107,6 +111,7 @@ class ClientFactory:
             if is_at_least(STRESS_RUNS, self.config)
             else 0.0,
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
+            hang_ups=self._hang_ups_of(client),
             timeout=seconds,
             route=client.route,
             fail_on=frozenset(client.fail_on),
@@ -124,6 +129,17 @@ class ClientFactory:
         if client.python is not None:
             spec = self.user_code.client(spec, client.python, folders, part, host or TESTER)
         return self.controls.intercepted(spec, client)
+
+    def _hang_ups_of(self, client: Client) -> HangUps | None:
+        if "hang_up" not in self.config.declaration.facts.faults:
+            return None
+        from planc_runtime.clients.hang_ups import HangUps
+
+        rng = partial(self.context.rng, "hang up", client.name)
+        found = self._hang_ups.setdefault(client, HangUps(self.topology.hang_up_switches, rng))
+        for node in self.topology.nodes():
+            found.switches_of(node.host, port_number(node.placement.ports, client.port))
+        return found
 
     def _transport(
         self, client: Client, host: str | None

@@ -5,10 +5,14 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.targets import SharesData
+
+if TYPE_CHECKING:
+    from planc_runtime.faults.hang_ups import Switches
 
 OBSERVER = "planc"
 """The host that probes come from. Link faults never affect it."""
@@ -28,6 +32,7 @@ class Topology:
     ready_at: dict[str, float] = field(default_factory=dict)
     """For each cluster, the time at which it and the clusters launched with it were ready."""
     has_earlier_data: bool = False
+    hang_up_switches: Switches = field(init=False, default_factory=dict)
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
 

@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import chain
+from math import inf
 from operator import attrgetter
 
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
@@ -22,7 +23,8 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Fault
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
@@ -146,9 +148,35 @@ class InconclusiveReasons:
                 text = f"the workload {name} attempted no operation"
                 yield Reason(kind=ResultKind.WORKLOAD_IDLE, text=text)
             elif all(o.reply_class in UNANSWERED and not self._met_trigger(o) for o in operations):
+                sent = [o for o in operations if o.outcome is Outcome.UNKNOWN]
+                if self._left_early(name, sent):
+                    continue
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
-                text = f"no operation of the workload {name} ever reached the system: {errors}"
+                what = "got a response" if sent else "ever reached the system"
+                text = f"no operation of the workload {name} {what}: {errors}"
                 yield Reason(kind=ResultKind.WORKLOAD_UNANSWERED, text=text)
+
+    def _left_early(self, workload: str, sent: list[Operation]) -> bool:
+        """Return whether a workload gave up on requests that the system can answer.
+
+        The same operation must have got a response from the same node since. Otherwise a wrong port
+        or a system that hangs would pass.
+        """
+        hang_ups = [each.record for each in self.faults.all if each.kind == "hang_up"]
+        given_up = {
+            (o.f, o.node): o.invoked
+            for o in reversed(sent)
+            if o.reply_class is ReplyClass.TIMEOUT
+            or any(each.met and _overlaps(o, each.start, each.end or inf) for each in hang_ups)
+        }
+        clients = {each.name: each.client for each in self.phases.workloads}
+        client = clients.get(workload)
+        calls = (each for (owner, _), each in self.oplog.calls.items() if owner is client)
+        loads = (o for o in self.oplog.history if clients.get(o.workload) is client)
+        return any(
+            o.reply_class in SERVED and o.invoked >= given_up.get((o.f, o.node), inf)
+            for o in chain(loads, *calls)
+        )
 
     def _triggered(self) -> list[FaultSummary]:
         return [

@@ -30,10 +30,10 @@ _BOOTSTRAP_CODE = (
 )
 _TIMEOUT = 60.0
 """Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
-_IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
+_IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit", "cut_mid_reply")
 """The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
-    {"partition", "refuse", "cut", "on_port", *_IMPAIRMENTS}
+    {"partition", "refuse", "cut", "cut_silently", "on_port", *_IMPAIRMENTS}
     | {"fail_names", "retransmit", "ipv6", "multicast"}
 )
 """All capabilities that depend on the network mode."""

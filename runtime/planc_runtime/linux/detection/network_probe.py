@@ -19,6 +19,7 @@ from planc_runtime.linux.netns import tcp_reset
 from planc_runtime.linux.netns.bridge import BACKOFF, Bridge
 from planc_runtime.linux.netns.port_filter import CUT_TO, PortFilter
 from planc_runtime.linux.netns.rpc_server import REDIRECT, enter_namespaces
+from planc_runtime.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.linux.netns.traffic_steering import Steering
 from planc_runtime.linux.proxy import feature_probe as redirect
 
@@ -46,6 +47,7 @@ def _try(mode: str) -> dict[str, Any]:
         "refuse": lambda: bridge.refuse([_PAIR], []),
         "on_port": lambda: PortFilter(bridge).add([(CUT_TO, *_PAIR, 1)]),
         "cut": lambda: tcp_reset.reset_connections(bridge, *_PAIR),
+        "cut_silently": lambda: SilentCuts(bridge).begin(0, [(*_PAIR, None, None)]),
         "retransmit": lambda: bridge.limit_backoff(_PAIR[0], 1.0),
         "slow": lambda: Steering(bridge).shape([(_PAIR, {"delay": 0.001})], "trial"),
     }

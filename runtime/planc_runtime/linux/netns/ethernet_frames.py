@@ -15,13 +15,13 @@ from random import Random
 VNET_HEADER = 10
 """The length of the header that precedes the frame; see struct virtio_net_hdr in the kernel."""
 LARGEST = 65536 + 64
-_NEEDS_CHECKSUM = 1
+NEEDS_CHECKSUM = 1
 _HEADERS = 14 + 20
 """The length of the Ethernet and minimal IP headers, which stay intact so that the frame
 arrives.
 """
 _PROTOCOL = slice(VNET_HEADER + 12, VNET_HEADER + 14)
-_NETWORK = VNET_HEADER + 14
+NETWORK = VNET_HEADER + 14
 MEMBERSHIP_REPORTS = ((b"\x08\x00", (9, 2)), (b"\x86\xdd", (6, 0)))
 """IGMP in IPv4 and MLD in IPv6, as an EtherType with the offset and value of a header byte. In
 IPv6, only MLD messages have hop-by-hop options.
@@ -38,21 +38,29 @@ def ports_of(frame: bytes) -> tuple[int, int] | None:
 
     Other frames have none, and neither do the fragments of a datagram after the first.
     """
+    protocol, start = transport_of(frame) or (0, 0)
+    if protocol not in _WITH_PORTS or len(frame) < start + 4:
+        return None
+    source, target = struct.unpack_from("!HH", frame, start)
+    return source, target
+
+
+def transport_of(frame: bytes) -> tuple[int, int] | None:
+    """Return the protocol and the offset of a frame's transport header, if it has one."""
     try:
         if frame[_PROTOCOL] == _IPV4:
-            protocol, start = frame[_NETWORK + 9], _NETWORK + (frame[_NETWORK] & 15) * 4
-            offset = struct.unpack_from("!H", frame, _NETWORK + 6)[0] & 0x1FFF
+            protocol, start = frame[NETWORK + 9], NETWORK + (frame[NETWORK] & 15) * 4
+            offset = struct.unpack_from("!H", frame, NETWORK + 6)[0] & 0x1FFF
         elif frame[_PROTOCOL] == _IPV6:
-            protocol, start, offset = frame[_NETWORK + 6], _NETWORK + 40, 0
+            protocol, start, offset = frame[NETWORK + 6], NETWORK + 40, 0
             if protocol == _IPV6_FRAGMENT:
                 protocol, offset = struct.unpack_from("!BxH", frame, start)
                 start, offset = start + 8, offset >> 3
         else:
             return None
-        source, target = struct.unpack_from("!HH", frame, start)
     except (IndexError, struct.error):
         return None
-    return (source, target) if protocol in _WITH_PORTS and not offset else None
+    return None if offset else (protocol, start)
 
 
 def port_probe(source: tuple[str, int], target: tuple[str, int], *, syn: bool) -> bytes:
@@ -75,7 +83,7 @@ def is_membership_report(frame: bytes) -> bool:
     The kernel sends these when an interface comes up, so they are not traffic of the system.
     """
     return any(
-        frame[_PROTOCOL] == protocol and frame[_NETWORK + offset] == number
+        frame[_PROTOCOL] == protocol and frame[NETWORK + offset] == number
         for protocol, (offset, number) in MEMBERSHIP_REPORTS
     )
 
@@ -100,7 +108,7 @@ def corrupt(frame: bytes, random: Random) -> bytes | None:
         return None
     changed = bytearray(frame)
     first = VNET_HEADER + _HEADERS
-    if flags & _NEEDS_CHECKSUM:
+    if flags & NEEDS_CHECKSUM:
         begin = VNET_HEADER + start
         struct.pack_into(">H", changed, begin + offset, ~checksum(frame[begin:]) & 0xFFFF)
         changed[:VNET_HEADER] = bytes(VNET_HEADER)

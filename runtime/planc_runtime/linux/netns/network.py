@@ -19,6 +19,7 @@ from planc_runtime.interfaces.backend import HOST, PROGRAM_PREFIX
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns import socket_factory
+from planc_runtime.linux.netns.connection_faults import cut_connections
 from planc_runtime.linux.netns.link_faults import LinkFaultHandle, hide_names, impair
 from planc_runtime.linux.netns.link_prober import Prober
 from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules
@@ -143,6 +144,8 @@ class NetnsNetwork:
     async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
+        if rule.forget or rule.cut_replies:
+            return cut_connections(self.rpc, self.seed, pairs, rule, {})
         return await impair(self, pairs, rule)
 
     def set_names(
@@ -164,6 +167,8 @@ class NetnsNetwork:
     async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
+        if rule.forget or rule.cut_replies:
+            return cut_connections(self.rpc, self.seed, pairs, rule, ports)
         return impair_port(self, pairs, rule, ports)
 
     async def fail_names(self, node: str) -> LinkFaultHandle:

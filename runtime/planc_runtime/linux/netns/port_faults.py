@@ -31,7 +31,7 @@ from planc_runtime.linux.netns.rpc_client import NetnsError
 if TYPE_CHECKING:
     from planc_runtime.linux.netns.network import NetnsNetwork
 
-_NUMBERS = itertools.count(1)
+FAULT_NUMBERS = itertools.count(1)
 
 
 def impair_port(
@@ -54,7 +54,7 @@ class _PortFault:
         self._rpc = network.rpc
         self._rule = rule
         self._shape = shape_of(rule)
-        self._number = next(_NUMBERS)
+        self._number = next(FAULT_NUMBERS)
         self._links = [(a, b, ports.get(a), ports.get(b)) for a, b in sorted(pairs)]
         self._where = fault_effect_reports.on_port(describe_links(pairs), pairs, ports)
         self._cuts: list[Entry] = [

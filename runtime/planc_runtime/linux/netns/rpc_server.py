@@ -14,6 +14,7 @@ import json
 import os
 import select
 import socket
+from functools import cached_property
 from typing import Any
 
 from planc_runtime.interfaces.name_table import NameTable
@@ -22,6 +23,8 @@ from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHandler
 from planc_runtime.linux.netns.port_filter import Entry, PortFilter
 from planc_runtime.linux.netns.probe_socket import open_probe_socket
+from planc_runtime.linux.netns.reply_cuts import ReplyCuts
+from planc_runtime.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
@@ -246,6 +249,28 @@ class NetnsServer:
 
     def _do_shaped_port(self, fault: int) -> Reply:
         return self._steering.port_counts(fault), []
+
+    @cached_property
+    def _silent_cuts(self) -> SilentCuts:
+        return SilentCuts(self._bridge)
+
+    @cached_property
+    def _reply_cuts(self) -> ReplyCuts:
+        return ReplyCuts(self._bridge, self._steering, self._silent_cuts)
+
+    def _do_begin_silent_cut(self, fault: int, links: list[PortLink]) -> Reply:
+        return self._silent_cuts.begin(fault, links), []
+
+    def _do_end_silent_cut(self, fault: int) -> Reply:
+        self._silent_cuts.end(fault)
+        return None, []
+
+    def _do_begin_reply_cuts(self, fault: int, links: list[PortLink], seed: str) -> Reply:
+        self._reply_cuts.begin(fault, links, seed)
+        return None, []
+
+    def _do_end_reply_cuts(self, fault: int) -> Reply:
+        return self._reply_cuts.end(fault), []
 
     def _do_hide_names(self, name: str, hidden: bool) -> Reply:
         return self._names.hide(name, hidden), []

@@ -11,7 +11,7 @@ import operator
 import socket
 import struct
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from planc_runtime.linux.netns import namespaces
 from planc_runtime.linux.netns.netlink import DUMP, Netlink
@@ -26,6 +26,11 @@ _ESTABLISHED_AND_CLOSING = 0b0001_1011_1110
 """A mask of the TCP states from SYN_SENT to LAST_ACK, without SYN_RECV and the waiting states."""
 _CONNECTED = 0b1011_0111_0010
 """A mask of the TCP states that follow a completed handshake, including TIME_WAIT."""
+OPEN = 0b0001_0000_0010
+"""A mask of the TCP states in which a program can send: ESTABLISHED and CLOSE_WAIT."""
+SENDING = 0b1011_0001_0010
+"""A mask of those states and the ones in which the kernel has yet to deliver its FIN."""
+_LISTENING = 1 << 10
 _IDENTITY = slice(4, 52)
 _GONE = errno.ENOENT
 _IPV4_IN_IPV6 = bytes(10) + b"\xff\xff"
@@ -53,6 +58,43 @@ def has_connected(addresses: Iterable[str]) -> bool:
     """Return whether this namespace has an open or recently closed connection with an address."""
     with contextlib.closing(Netlink(_INET_DIAG)) as diagnosis:
         return bool(list(_sockets(diagnosis, set(map(_mapped, addresses)), _CONNECTED)))
+
+
+class End(NamedTuple):
+    """One host's end of a connection."""
+
+    peer: str
+    ports: tuple[int, int]
+    """The local and the remote port."""
+    identity: bytes
+
+
+def ends_of(bridge: Bridge, host: str, states: int) -> list[End]:
+    """Return a host's ends of its connections within the test network."""
+    peers = {_mapped(a): name for name, each in bridge.hosts.items() for a in each.addresses}
+    with _diagnosis_of(bridge, host) as diagnosis:
+        return [
+            End(peers[target], struct.unpack_from("!xHH", identity), identity)
+            for target, identity in _all_sockets(diagnosis, states)
+            if target in peers
+        ]
+
+
+def listening_ports(bridge: Bridge, host: str) -> list[int]:
+    with _diagnosis_of(bridge, host) as diagnosis:
+        return [struct.unpack_from("!xH", e)[0] for _, e in _all_sockets(diagnosis, _LISTENING)]
+
+
+def destroy(bridge: Bridge, host: str, ends: Iterable[End]) -> None:
+    """Destroy ends of a host, each of which sends RST."""
+    with _diagnosis_of(bridge, host) as diagnosis:
+        for end in ends:
+            _destroy(diagnosis, end.identity)
+
+
+def _diagnosis_of(bridge: Bridge, host: str) -> contextlib.closing[Netlink]:
+    with namespaces.inside(bridge.hosts[host].network):
+        return contextlib.closing(Netlink(_INET_DIAG))
 
 
 def _end(
@@ -89,6 +131,11 @@ def _mapped(address: str) -> bytes:
 def _sockets(
     diagnosis: Netlink, peers: set[bytes], states: int = _ESTABLISHED_AND_CLOSING
 ) -> Iterator[bytes]:
+    return (identity for target, identity in _all_sockets(diagnosis, states) if target in peers)
+
+
+def _all_sockets(diagnosis: Netlink, states: int) -> Iterator[tuple[bytes, bytes]]:
+    """Yield the remote address and the identity of each socket."""
     for family in (socket.AF_INET, socket.AF_INET6):
         body = _request(family, bytes(48), states)
         for answer in diagnosis.request(_LIST, DUMP, body, "connections"):
@@ -96,8 +143,7 @@ def _sockets(
             target = identity[20:36]
             if family == socket.AF_INET:
                 target = _IPV4_IN_IPV6 + target[:4]
-            if target in peers:
-                yield struct.pack("=B", answer.body[0]) + identity
+            yield target, struct.pack("=B", answer.body[0]) + identity
 
 
 def _destroy(diagnosis: Netlink, which: bytes) -> int:

@@ -74,6 +74,12 @@ class Steering:
         """Return the frame counters of an active fault on one port."""
         return self._request({"fault": str(fault)})
 
+    def change_cutter(self, step: str, fault: int, pair: Pair, **settings: Any) -> Any:
+        """Add, finish or remove the `ReplyCutter` of a steered link, or list its connections."""
+        sender, receiver = (self._bridge.hosts[name] for name in pair)
+        key = (receiver.mac + sender.mac).hex()
+        return self._request({"cutter": {"step": step, "fault": fault, "key": key, **settings}})
+
     def _ports(self, pair: Pair) -> dict[str, Any]:
         return dict(self._shapes.get(pair, {}).get("ports", {}))
 

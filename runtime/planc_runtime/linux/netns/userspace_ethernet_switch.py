@@ -21,6 +21,7 @@ from typing import Any
 from planc_runtime.linux.netns import ethernet_frames
 from planc_runtime.linux.netns.link_impairment import Departures, Link
 from planc_runtime.linux.netns.probe_socket import ETHERTYPE
+from planc_runtime.linux.netns.reply_cutter import ReplyCutter
 
 _SOL_PACKET = 263
 _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23
@@ -53,6 +54,8 @@ class Route:
         frames.
         """
         self.port_faults: dict[str, PortLink] = {}
+        self.cutters: dict[int, ReplyCutter] = {}
+        """The filters of the faults that cut replies short, by the number of the fault."""
 
     def links_for(self, frame: bytes) -> list[Link]:
         """Return the impairments that a frame passes, one after the other."""
@@ -72,6 +75,7 @@ class Switch:
         self._from: dict[bytes, list[Route]] = {}
         """The routes by source address."""
         self._waiting: list[Waiting] = []
+        self._cutting: set[Route] = set()
         self._order = 0
         self._timer = Timer()
         self._failed = 0
@@ -104,10 +108,20 @@ class Switch:
                 return
             route = routes.get(frame[_ADDRESSES])
             now = time.monotonic()
-            if route is not None:
+            if route is not None and route.cutters:
+                self._cut(route, [frame], now)
+            elif route is not None:
                 self._dispatch(route, frame, now)
             elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_membership_report(frame):
                 self._multicast(frame, now)
+
+    def _cut(self, route: Route, frames: list[bytes], now: float) -> None:
+        """Pass frames through the cutters of a route, and add those that they release."""
+        for cutter in route.cutters.values():
+            frames = [each for frame in frames for each in cutter.carry(frame, now)]
+            frames += cutter.release(now)
+        for frame in frames if route.impaired else ():
+            self._dispatch(route, frame, now)
 
     def _multicast(self, frame: bytes, now: float) -> None:
         """Send a multicast frame over each impaired link of its sender."""
@@ -131,7 +145,10 @@ class Switch:
             heapq.heappush(self._waiting, (due, self._order, route, route.link.epoch, copy, links))
 
     def _send_due(self) -> None:
-        waiting = self._waiting
+        waiting, deadlines = self._waiting, []
+        for route in self._cutting:
+            self._cut(route, [], time.monotonic())
+            deadlines += [due for each in route.cutters.values() if (due := each.due)]
         while waiting and waiting[0][0] <= time.monotonic():
             _, _, route, epoch, frame, links = heapq.heappop(waiting)
             for link in links:
@@ -139,7 +156,9 @@ class Switch:
             if epoch == route.link.epoch:
                 self._send(route, frame)
         if waiting:
-            self._timer.set(waiting[0][0])
+            deadlines.append(waiting[0][0])
+        if deadlines:
+            self._timer.set(min(deadlines))
 
     def _send(self, route: Route, frame: bytes) -> None:
         try:
@@ -158,6 +177,9 @@ class Switch:
         if not message:
             return False
         order = json.loads(message)
+        if "cutter" in order:
+            self._channel.send(json.dumps(self._change_cutter(**order["cutter"])).encode())
+            return True
         if "links" in order:
             for one in order["links"]:
                 self._shape(**one)
@@ -175,6 +197,26 @@ class Switch:
         ]
         self._channel.send(json.dumps(answer).encode())
         return True
+
+    def _change_cutter(self, step: str, fault: int, key: str, **settings: Any) -> Any:
+        route = self._routes[bytes.fromhex(key)]
+        if step == "add":
+            route.cutters[fault] = ReplyCutter(**settings)
+            self._cutting.add(route)
+            return None
+        cutter = route.cutters[fault]
+        if step == "finish":
+            cutter.finish()
+            self._cut(route, [], time.monotonic())
+            return None
+        if step == "list":
+            return [ports for ports in settings["among"] if tuple(ports) in cutter.replies]
+        # The rest of a reply may still wait to be read.
+        self._receive()
+        del route.cutters[fault]
+        if not route.cutters:
+            self._cutting.remove(route)
+        return cutter.count
 
     def _shape(
         self, source: str, target: str, key: str, port: str, seed: str, rule: dict[str, Any] | None

@@ -12,6 +12,7 @@ gone when it is healed.
 """
 
 from planc_runtime.testing.conformance.clocks import TestClocks
+from planc_runtime.testing.conformance.connections import TestConnections
 from planc_runtime.testing.conformance.disks import TestDisks
 from planc_runtime.testing.conformance.fault_effect_counters import TestEffects
 from planc_runtime.testing.conformance.io_steps import TestSteps
@@ -30,6 +31,7 @@ from planc_runtime.testing.conformance.signals import TestSignals
 
 __all__ = [
     "TestClocks",
+    "TestConnections",
     "TestDatagrams",
     "TestDisks",
     "TestEffects",

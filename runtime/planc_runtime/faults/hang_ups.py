@@ -1,0 +1,71 @@
+"""The fault that makes planc's clients hang up on a node. `clients.hang_ups` carries it out."""
+
+from __future__ import annotations
+
+import mmap
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.interfaces import FaultTopology
+from planc_runtime.faults.link_faults import port_numbers
+from planc_runtime.faults.target_resolver import Targets
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
+
+Switches = dict[tuple[str, int | None], "HangUpSwitch"]
+"""The switches by address and port. The port None stands for all ports."""
+_FAULTS, _HANG_UPS = 0, 1
+
+
+class HangUpSwitch:
+    """The state of the fault for one destination, in memory that forked load processes share.
+
+    Two processes that count at the same instant may count once, which still proves an effect.
+    """
+
+    def __init__(self) -> None:
+        self._cells = memoryview(mmap.mmap(-1, 16)).cast("q")
+
+    @property
+    def is_on(self) -> bool:
+        return self._cells[_FAULTS] > 0
+
+    def turn(self, *, on: bool) -> int:
+        """Begin or end one fault, and return the number of hang-ups so far."""
+        self._cells[_FAULTS] += 1 if on else -1
+        return self._cells[_HANG_UPS]
+
+    def count(self) -> None:
+        self._cells[_HANG_UPS] += 1
+
+
+def switch_of(switches: Switches, address: str, port: int | None) -> HangUpSwitch:
+    if (address, port) not in switches:
+        switches[address, port] = HangUpSwitch()
+    return switches[address, port]
+
+
+def hang_up(targets: Targets, port: str | None, topology: FaultTopology) -> list[FaultHandle]:
+    ports = {} if port is None else port_numbers(port, targets.all)
+    return [
+        CallbackHandle(skipped(f"no client of planc connects to {node.name} there"))
+        if node.is_mock or (ports and node.machine not in ports)
+        else _hang_up_on(node, ports.get(node.machine), topology.hang_up_switches)
+        for node in targets.all
+    ]
+
+
+def _hang_up_on(node: Any, port: int | None, switches: Switches) -> FaultHandle:
+    switch = switch_of(switches, node.host, port)
+    before = switch.turn(on=True)
+
+    async def heal() -> Evidence:
+        effect = Effect(
+            {"requests whose client hung up": switch.turn(on=False) - before},
+            f"no client of planc was waiting for {node.name}; add a load on it that begins before "
+            "the fault",
+        )
+        return replace(installed(f"clients wait for {node.name} again"), effect=effect)
+
+    return CallbackHandle(installed(f"clients hang up on {node.name}"), heal)
