@@ -23,7 +23,7 @@ HOOKED_FAULTS = ("crash", "stop", "restart", "pause")
 """The faults that a hook of the same name implements on the backend `external`."""
 VERSION_CHANGES = ("upgrade", "roll_back", "rollout")
 """The statements that replace nodes and end when the new ones are ready."""
-INTERRUPTING = frozenset({"crash", "stop", "restart", "lose_unsynced", "cut"})
+INTERRUPTING = frozenset({"crash", "crash_child", "stop", "restart", "lose_unsynced", "cut"})
 """The faults that end the operations in flight, instead of delaying them."""
 HEALED_BY_START = frozenset(
     {"crash", "stop", "restart", "lose_unsynced", "delete_pod", "evict", "drain", *VERSION_CHANGES}

@@ -48,6 +48,14 @@ def unsupported_on_external(
                 yield part.span, "`external` cannot run a mock", f"run it {with_backend('local')}"
             case m.ExpectNoLogLine() | m.ExpectReached() | m.Apply(function="log"):
                 yield part.span, "`external` cannot read the logs of a server", "use its metrics"
+            case m.Member(field="exit" | "killed") if part.value.type in ("nodes", "cluster"):
+                yield part.span, "`external` cannot see how a server exits", "check it with `exec`"
+            case m.Apply(function="children" | "connections" as name):
+                yield (
+                    part.span,
+                    f"`external` cannot count the {name} of a server",
+                    "use its metrics",
+                )
             case m.Measure(name=name) if MEASURES[name].gauge:
                 message = f"`external` cannot measure the {MEASURES[name].gauge} of a server"
                 yield part.span, message, "use its metrics"

@@ -149,6 +149,7 @@ class Lifecycle:
             async with early_end:
                 self.recorder.end_scenario = lambda: early_end.reschedule(0)
                 await declaration.body(self.interpreter, **bound(declaration, parameters))
+                self.interpreter.finish_body()
         except TimeoutError:
             if not early_end.expired():
                 raise

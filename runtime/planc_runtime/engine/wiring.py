@@ -110,6 +110,7 @@ from planc_vocabulary.simulator_versions import STRESS_RUNS, heals_by_node
 
 if TYPE_CHECKING:
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
 
 
 def assemble(
@@ -273,6 +274,13 @@ def assemble(
         logins,
     )
 
+    def leak_checks() -> LeakChecks:
+        # Imported late, because few scenarios need them.
+        from planc_runtime.engine.monitor.level_sampler import LevelSampler
+        from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+
+        return LeakChecks(LevelSampler(context, topology, observer), recorder, controls, time_limit)
+
     # Steps and faults.
     missed_deadlines = MissedDeadlines(config, conditions, faults)
     steps = StepRunner(
@@ -287,6 +295,7 @@ def assemble(
         conditions,
         evaluator,
         missed_deadlines,
+        leak_checks,
     )
     launch_builder = LaunchBuilder(config, world, context, certificates, time_limit)
     waiter = StartWaiter(topology, context, readiness, supervisor, progress_reporter(config))
@@ -319,7 +328,7 @@ def assemble(
     group_names = GroupNames(topology)
     listener = NodeListener(
         recorder.emit,
-        exits.check,
+        partial(exits.check, is_starting=True),
         watch,
         observations.unknown_reason,
         certificates.for_probes,

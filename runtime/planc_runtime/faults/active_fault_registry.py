@@ -24,7 +24,7 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import FaultSummary
-from planc_vocabulary.faults import FAULTS, HEALED_BY_START
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START, INTERRUPTING
 
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""
@@ -33,7 +33,7 @@ _KIND_KEY = "trouble"
 INSTANT_FAULTS = frozenset(
     kind
     for kind, definition in FAULTS.items()
-    if not definition.lasts and definition.category != "link"
+    if not definition.lasts and definition.category != "link" and kind not in INTERRUPTING
 )
 """Faults that end immediately and therefore have no time window."""
 
@@ -55,6 +55,8 @@ class ActiveFault:
     """Whether it was injected while a node was held at an I/O step."""
     divide: Divide | None = None
     """Divides its handles between its nodes. Without it, the fault ends only as a whole."""
+    cause: ActiveFault | None = None
+    """For a crash that no statement has injected, the fault to which the node responded so."""
 
 
 @dataclass(slots=True)
@@ -126,6 +128,23 @@ class ActiveFaults:
         injected.since = self._topology.world.now()
         _update_evidence(injected)
         return injected
+
+    def enter_crash(self, cause: ActiveFault, node: FaultTarget, handle: FaultHandle) -> None:
+        """Record a node's exit in response to a fault as a crash, which heals like any other."""
+        now = self._topology.world.now()
+        record = FaultSummary(
+            name=cause.record.name,
+            kind="crash",
+            line=cause.record.line,
+            targets=[node.name],
+            start=cause.record.start,
+            hold=handle.evidence.hold,
+            proof=handle.evidence.proof,
+        )
+        number, statement = self._next_number(), cause.statement
+        self._register(
+            ActiveFault(number, record.kind, record, [node], [handle], statement, now, cause=cause)
+        )
 
     def at_steps(self) -> list[float]:
         """Return the times of the faults that were injected at I/O steps."""

@@ -51,6 +51,10 @@ async def _apply(
             return await pod_faults.apply_pod_fault(kind, nodes, topology)
         case "crash":
             return await process_faults.on_each(nodes, process_faults.crash)
+        case "crash_child":
+            return await process_faults.on_each(
+                nodes, partial(process_faults.crash_child, topology=topology)
+            )
         case "stop" | "restart":
             return await process_faults.on_each(nodes, process_faults.stop)
         case "pause":

@@ -207,7 +207,9 @@ class FaultInjector:
         except Missing:
             nodes = []
         active = [each for each in self._faults.all if each.record.end is None]
-        healed = [node for each in active if each in self.injected for node in each.nodes]
+        healed = [
+            node for each in active if (each.cause or each) in self.injected for node in each.nodes
+        ]
         if isinstance(action, Fault) and action.kind == "start":
             return all(node.state in UP or node in healed for node in nodes)
         return not any(
@@ -220,7 +222,7 @@ class FaultInjector:
         try:
             await self._faults.armed.disarm(self.armed)
         finally:
-            await self._faults.heal_where(lambda injected: injected in self.injected)
+            await self._faults.heal_where(lambda each: (each.cause or each) in self.injected)
 
     async def finish_armed(self, start: int = 0) -> None:
         """Wait for the steps and durations of the faults in `armed`, from an index on."""
@@ -424,8 +426,10 @@ class FaultInjector:
             applying = apply_fault(fault, targets, self._topology, rng)
         nodes = _recorded_targets(fault, targets)
         divide = division_of(fault, targets, self._topology, rng)
-        if fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods):
+        is_of_pod = fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods)
+        if is_of_pod or fault.kind == "crash_child":
             # A pod stops serving when its removal is requested, and is gone only much later.
+            # A server may exit as soon as its child is killed, which the record must explain.
             injected = await self._faults.enter_while_applying(
                 fault, nodes, applying, since, divide
             )

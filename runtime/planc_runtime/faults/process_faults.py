@@ -12,6 +12,7 @@ from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.interfaces.backend import (
     CanPause,
     ControlsWriteBack,
+    CrashesChildren,
     FaultHandle,
     HasDisks,
     SendsSignals,
@@ -20,6 +21,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, s
 from planc_runtime.interfaces.node import NodeState
 
 UP = frozenset({NodeState.RUNNING, NodeState.PAUSED})
+_EXIT_POLL, _EXIT_POLLS = 0.02, 25
 
 
 async def on_each(
@@ -31,12 +33,28 @@ async def on_each(
 
 async def crash(node: FaultTarget) -> FaultHandle:
     """Kill a node with SIGKILL. Healing restarts it."""
-    return _down(node, await _end(node, node.kill))
+    return while_down(node, await _end(node, node.kill))
+
+
+async def crash_child(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
+    """Kill one child process of a node's server. There is nothing to heal."""
+    world = topology.world
+    if not isinstance(world, CrashesChildren):
+        raise NotSupported(world.name, "crash child processes")
+    if node.state not in UP:
+        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+    evidence = await world.crash_child(node.machine)
+    # If the node exits in response, the next statement should find it down.
+    for _ in range(_EXIT_POLLS):
+        if evidence.hold is InjectionStatus.SKIPPED or node.state not in UP:
+            break
+        await asyncio.sleep(_EXIT_POLL)
+    return CallbackHandle(evidence)
 
 
 async def stop(node: FaultTarget) -> FaultHandle:
     """Stop a node as its service declares. Healing restarts it."""
-    return _down(node, await _end(node, node.stop))
+    return while_down(node, await _end(node, node.stop))
 
 
 async def start(node: FaultTarget) -> FaultHandle:
@@ -67,7 +85,7 @@ async def lose_unsynced(
     ended = await _end(node, node.kill)
     if ended.hold is not InjectionStatus.INSTALLED:
         return CallbackHandle(ended)
-    return _down(node, await lose())
+    return while_down(node, await lose())
 
 
 async def pause(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
@@ -100,7 +118,9 @@ async def _end(node: FaultTarget, end: Callable[[], Awaitable[Evidence]]) -> Evi
     return evidence
 
 
-def _down(node: FaultTarget, evidence: Evidence) -> FaultHandle:
+def while_down(node: FaultTarget, evidence: Evidence) -> FaultHandle:
+    """Return the handle of a node that is down. Healing starts it."""
+
     async def heal() -> Evidence:
         if node.state in UP:
             return skipped(f"{node.name} is already running")

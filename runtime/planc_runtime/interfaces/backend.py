@@ -247,6 +247,25 @@ class SendsSignals(Protocol):
 
 
 @runtime_checkable
+class CrashesChildren(Protocol):
+    """The capability `crash_child`."""
+
+    async def crash_child(self, node: str) -> Evidence:
+        """Kill the oldest child process of a node's server. It is skipped if there is none."""
+
+    async def count_children(self, node: str) -> int:
+        """Return how many processes `crash_child` could kill now."""
+
+
+@runtime_checkable
+class CountsConnections(Protocol):
+    """A world that sees the sockets of its nodes."""
+
+    async def count_connections(self, node: str) -> int:
+        """Return how many TCP connections a node has opened or accepted, and not closed."""
+
+
+@runtime_checkable
 class HasLinks(Protocol):
     """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse, cut,
     cut_silently and cut_mid_reply.

@@ -252,6 +252,8 @@ class ScenarioSummary(Record):
     """The logs that belong to no node, such as those of sidecars and the Kubernetes events."""
     conditions: list[str] = Field(default_factory=list)
     """The network conditions that the plan sets before any fault."""
+    killed_nodes: list[str] = Field(default_factory=list)
+    """The nodes of which a stop needed SIGKILL."""
     remarks: list[str] = Field(default_factory=list)
     """Observations that no expectation of the plan checks."""
     statements: list[StatementSummary] = Field(default_factory=list)
@@ -277,7 +279,9 @@ class ScenarioSummary(Record):
     def caveats(self) -> list[str]:
         """What a reader must know besides the verdict and its reason."""
         is_unsaid = self.known_bug and self.known_bug not in self.because
+        killed = ", ".join(self.killed_nodes)
         return [
+            *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug: {self.known_bug}"] if is_unsaid else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
         ]

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.container_engine.description import limits_of
 
-_LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
+_LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "crash_child", "probe"})
 _QUOTA = "throttle_cpu"
 
 

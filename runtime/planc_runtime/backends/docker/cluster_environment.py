@@ -65,6 +65,8 @@ from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.network import TESTER
+from planc_runtime.linux.process.child_crash_evidence import confirm_crash
+from planc_runtime.linux.process.procfs import Process
 from planc_vocabulary.io_steps import AT_STEP
 
 _FIRST_PORT = 20000
@@ -282,6 +284,25 @@ class DockerWorld(WatchedWorld):
     async def send_signal(self, node: str, name: str) -> Evidence:
         return await self._nodes[node].signal(name)
 
+    async def crash_child(self, node: str) -> Evidence:
+        def is_gone(pid: int, started: int) -> bool:
+            return bool(self.network.rpc.request("is_gone", pid=pid, started=started))
+
+        child = self._on_processes("crash_child", node)
+        return await confirm_crash(node, Process(*child) if child else None, is_gone)
+
+    async def count_children(self, node: str) -> int:
+        return int(self._on_processes("count_children", node))
+
+    async def count_connections(self, node: str) -> int:
+        return int(self._on_processes("count_connections", node))
+
+    def _on_processes(self, request: str, node: str) -> Any:
+        """Send the netns server a request about a node's processes."""
+        incarnation = self._nodes[node].incarnation
+        # An incarnation without a pid must not select the descendants of 0, which is the host.
+        return self.network.rpc.request(request, pid=(incarnation and incarnation.pid) or -1)
+
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
         return await self._faults.set_clock(self._nodes[node], rule)
 
@@ -332,18 +353,12 @@ class DockerWorld(WatchedWorld):
 
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""
-        incarnation = self._nodes[node].incarnation
-        found: dict[str, Any] = self.network.rpc.request(
-            "measure", pid=incarnation.pid if incarnation else -1
-        )
+        found: dict[str, Any] = self._on_processes("measure", node)
         return found
 
     def listeners(self, node: str) -> list[str]:
         """See `ReportsListeners`."""
-        incarnation = self._nodes[node].incarnation
-        found: list[str] = self.network.rpc.request(
-            "listeners", pid=incarnation.pid if incarnation else -1
-        )
+        found: list[str] = self._on_processes("listeners", node)
         return found
 
     def cpu_wait(self) -> float:

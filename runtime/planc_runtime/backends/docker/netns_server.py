@@ -29,6 +29,7 @@ from planc_runtime.linux.host_faults.injector import State
 from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
+from planc_runtime.linux.process.server_children import ServerChildren
 
 SOCKET = "netns.sock"
 
@@ -40,6 +41,7 @@ class ContainerNetnsServer(NetnsServer):
 
     def __init__(self, channel: socket.socket, names: str, selector: selectors.BaseSelector):
         super().__init__(channel, names)
+        self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self.injectors = ContainerInjectors(selector)
         self._directory = os.path.dirname(names)
@@ -102,6 +104,19 @@ class ContainerNetnsServer(NetnsServer):
     def _do_listeners(self, pid: int) -> Reply:
         found = (procfs.listening(each.pid) for each in procfs.descendants(tree_root(pid)))
         return sorted({endpoint for endpoints in found for endpoint in endpoints}), []
+
+    def _do_crash_child(self, pid: int) -> Reply:
+        return self._children.kill_oldest(procfs.descendants(tree_root(pid))), []
+
+    def _do_is_gone(self, pid: int, started: int) -> Reply:
+        return procfs.is_gone(pid, started), []
+
+    def _do_count_children(self, pid: int) -> Reply:
+        return self._children.count(procfs.descendants(tree_root(pid))), []
+
+    def _do_count_connections(self, pid: int) -> Reply:
+        pids = [process.pid for process in procfs.descendants(tree_root(pid))]
+        return procfs.connection_count(pids), []
 
     def _do_measure(self, pid: int) -> Reply:
         pids = [process.pid for process in procfs.descendants(tree_root(pid))]

@@ -325,6 +325,7 @@ class DockerNode:
             container=container.id,
             milliseconds=elapsed_ms,
             signal="SIGKILL" if forced else name,
+            forced=forced,
             status=incarnation.ended.result(),
         )
 

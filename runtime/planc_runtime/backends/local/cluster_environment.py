@@ -42,12 +42,16 @@ from planc_runtime.interfaces.fault_rules import (
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.process import procfs
+from planc_runtime.linux.process.child_crash_evidence import confirm_crash
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
+from planc_runtime.linux.process.server_children import ServerChildren
 from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.io_steps import AT_STEP
 
-ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe", "hang_up"})
+ON_ANY_NETWORK = frozenset(
+    {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
+)
 """The capabilities that every host and network mode has."""
 
 _NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
@@ -84,6 +88,7 @@ class LocalWorld(WatchedWorld):
         self._control = control
         self._host_faults = LocalHostFaults(control, settings.seed)
         self._commands = CommandLauncher(control, settings.directory)
+        self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
         self._data = short_data_path(settings)
@@ -182,6 +187,16 @@ class LocalWorld(WatchedWorld):
 
     async def send_signal(self, node: str, name: str) -> Evidence:
         return await self._nodes[node].signal(name)
+
+    async def crash_child(self, node: str) -> Evidence:
+        child = self._children.kill_oldest(self._processes(self._nodes[node]))
+        return await confirm_crash(node, child, procfs.is_gone)
+
+    async def count_children(self, node: str) -> int:
+        return self._children.count(self._processes(self._nodes[node]))
+
+    async def count_connections(self, node: str) -> int:
+        return procfs.connection_count(self._pids(self._nodes[node]))
 
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
         return await self._host_faults.set_clock(self._nodes[node], rule)
@@ -295,10 +310,12 @@ class LocalWorld(WatchedWorld):
         return next(owners, None)
 
     def _pids(self, node: LocalNode) -> list[int]:
+        return [process.pid for process in self._processes(node)]
+
+    def _processes(self, node: LocalNode) -> list[procfs.Process]:
         if node.incarnation is None:
             return []
-        node_supervisor = node.incarnation.started.result().node_supervisor
-        return [process.pid for process in procfs.descendants(node_supervisor)]
+        return procfs.descendants(node.incarnation.started.result().node_supervisor)
 
     async def close(self) -> None:
         """Terminate all nodes and the supervisor, in bounded time.

@@ -238,6 +238,7 @@ class LocalNode:
             pids=list(end.pids),
             milliseconds=end.milliseconds,
             signal=signal_name,
+            forced=end.forced,
             status=end.status,
         )
 

@@ -20,6 +20,7 @@ from planc_runtime.backends.sim.disk import Disk
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle, impair_links, skipped_fault
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
+from planc_runtime.backends.sim.tcp_transport import StreamTransport
 from planc_runtime.errors import NotSupported, StepFailed
 from planc_runtime.interfaces.backend import Damage, FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
@@ -41,7 +42,7 @@ if TYPE_CHECKING:
 FULL_SPEED = 50e-6
 """The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""
 
-_NODES = {"crash", "stop", "restart", "pause", "signal", "probe", "at_step"}
+_NODES = {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "at_step"}
 _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
 _CONNECTIONS = {"refuse", "cut", "cut_silently", "cut_mid_reply", "hang_up", "on_port"}
 _CLOCKS = {"skew", "jump", "drift"}
@@ -93,6 +94,17 @@ class FaultMixin:
         return installed(
             f"process {incarnation.pid} of {node} was sent SIG{name}", pid=incarnation.pid
         )
+
+    async def crash_child(self, node: str) -> Evidence:
+        return skipped(f"{node} is simulated, so it has no child process")
+
+    async def count_children(self, node: str) -> int:
+        return 0
+
+    async def count_connections(self, node: str) -> int:
+        incarnation = self._known(node).running
+        resources = incarnation.resources if incarnation else ()
+        return sum(isinstance(each, StreamTransport) for each in resources)
 
     def _resume(self, incarnation: Incarnation, started_at: float) -> Evidence:
         duration = self.loop.now - started_at

@@ -139,7 +139,7 @@ def _sample(
 ) -> Sample:
     found, missing = _evaluated(condition, scope)
     roles = tuple(view.asked)
-    seen = _observed_values(condition, scope)
+    seen = [*_observed_values(condition, scope), *_forced_stops(condition, scope)]
     if isinstance(missing, Incomparable):
         return Sample(None, seen, condition_error=missing.message, roles=roles)
     unavailable = [
@@ -184,3 +184,15 @@ def _observed_values(condition: Any, scope: Scope) -> list[str]:
         return list(dict.fromkeys(evidence_lines(condition, scope)))
     except Missing as missing:
         return [missing.message]
+
+
+def _forced_stops(condition: Any, scope: Scope) -> list[str]:
+    """Explain each `killed` of a node that a condition reads, and that is true."""
+    found = []
+    for part in subexpressions(condition):
+        match part:
+            case Field(key=str("killed")):
+                with contextlib.suppress(Missing):
+                    if isinstance(nodes := part.owner.value(scope), NodeSet):
+                        found += [e.forced_stop for e in nodes if isinstance(e, ClusterNode)]
+    return [text for text in dict.fromkeys(found) if text]

@@ -14,6 +14,8 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.cluster_view import Reader
 from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
 
@@ -33,6 +35,8 @@ class ValueReaders:
             "ready": self._ready,
             "memory": partial(_of_each, "memory", partial(self._resource, "memory")),
             "open_files": partial(_of_each, "open_files", partial(self._resource, "files")),
+            "connections": partial(_of_each, "connections", self._connections),
+            "children": partial(_of_each, "children", self._children),
             "metric": partial(_of_each, "metric", self._metric),
         }
 
@@ -50,6 +54,18 @@ class ValueReaders:
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
         return (await resource_usage(node, self._topology.world))[name]
+
+    async def _connections(self, node: ClusterNode) -> int:
+        world = self._topology.world
+        if not isinstance(world, CountsConnections):
+            raise NotSupported(world.name, "count the connections of nodes")
+        return await world.count_connections(node.machine)
+
+    async def _children(self, node: ClusterNode) -> int:
+        world = self._topology.world
+        if not isinstance(world, CrashesChildren):
+            raise NotSupported(world.name, "count the child processes of nodes")
+        return await world.count_children(node.machine)
 
     async def _metric(self, node: ClusterNode, selector: Any) -> float:
         """Return the current sum of a metric's samples on a node."""

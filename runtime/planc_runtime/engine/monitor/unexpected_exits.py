@@ -13,9 +13,10 @@ from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, rea
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
+from planc_runtime.faults.process_faults import while_down
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.external_nodes import ExitCause, ExternalNode
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.fault_evidence import InjectionStatus, installed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.faults import FAULTS
@@ -26,6 +27,8 @@ _SYMPTOM_LINES = 15
 """The lines in which an exception names the symptom. Saved findings depend on this number."""
 PROBE_GRACE_PERIOD = 45.0
 """The same for a liveness probe: its default period, and the default time to shut down."""
+SHUTDOWN_PERIOD = 15.0
+"""Seconds in which a server may notice the death of a child, and shut its other children down."""
 _SIGNALS = {each.value: each.name for each in signal.Signals}
 
 
@@ -80,7 +83,7 @@ class UnexpectedExits:
         self.on_violation: Callable[[], None] = lambda: None
         """Called for each exit that nothing in the plan explains."""
 
-    def check(self, node: ClusterNode) -> None:
+    def check(self, node: ClusterNode, *, is_starting: bool = False) -> None:
         if node.running:
             return
         key = (node, node.starts)
@@ -93,6 +96,12 @@ class UnexpectedExits:
         if policy.limit is not None and node.node.exit_status and not node.restarting:
             exit_text += f", and had used up its {policy.limit} restarts"
         cause = self._cause(node)
+        if not node.restarting and (fault := self._child_crash(node)):
+            exit_text = f"exited with {describe_exit(node.node.exit_status)}"
+            cause = f"in response to `{fault.record.name}`"
+            if not is_starting:
+                evidence = installed(f"{node.name} {exit_text} in response")
+                self._faults.enter_crash(fault, node, while_down(node, evidence))
         if not cause:
             self.on_violation()
         node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
@@ -126,6 +135,20 @@ class UnexpectedExits:
             self._explained[log] = log.stat().st_size
         return end
 
+    def _child_crash(self, node: ClusterNode) -> ActiveFault | None:
+        """Return the recent `crash child` of this incarnation that explains its exit."""
+        now, period = self._world.now(), SHUTDOWN_PERIOD
+        for fault in reversed(self._faults.all):
+            record = fault.record
+            if record.hold is InjectionStatus.SKIPPED or fault.cause or fault.kind == "start":
+                continue
+            if fault.kind != "crash_child":
+                # An exit under a later fault must not hide behind the death of a child.
+                period = GRACE_PERIOD
+            elif _has_hit(fault, node) and record.start >= node.restarts.since:
+                return fault if record.end is None or now <= record.end + period else None
+        return None
+
     def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""
         if node.restarting:
@@ -147,6 +170,14 @@ class UnexpectedExits:
                 if recent and record.hold is not InjectionStatus.SKIPPED:
                     return f"probably ended by its liveness probe under `{record.name}`"
         return ""
+
+
+def _has_hit(fault: ActiveFault, node: ClusterNode) -> bool:
+    # While it is being applied, a fault has one handle for all its nodes.
+    return node in fault.nodes and not any(
+        target is node and handle.evidence.hold is InjectionStatus.SKIPPED
+        for target, handle in zip(fault.nodes, fault.handles, strict=False)
+    )
 
 
 def _can_kill(fault: ActiveFault, now: float) -> bool:

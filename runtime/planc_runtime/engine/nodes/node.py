@@ -45,6 +45,8 @@ from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
 
+_KILLED = -9
+"""The exit status after SIGKILL."""
 UNKNOWN: Any = object()
 """The status of a node that has not responded since its last start."""
 _RUNNING = NodeState.RUNNING
@@ -131,6 +133,10 @@ class ClusterNode:
         """The size of its log when the current incarnation started."""
         self.killed = False
         """True if planc has stopped or killed it."""
+        self.forced_stop = ""
+        """What happened at its last stop, if that needed SIGKILL."""
+        self.had_forced_stop = False
+        self._earlier_exit: int | None = None
         self._ends = 0
         self.held_down = False
         """True if a control prevents it from restarting."""
@@ -173,6 +179,12 @@ class ClusterNode:
     @property
     def state(self) -> NodeState:
         return NodeState.STOPPED if self.completed else self.node.state
+
+    @property
+    def exit(self) -> int | None:
+        """The status of its last exit, even if it runs again."""
+        status = self.node.exit_status
+        return self._earlier_exit if status is None else status
 
     @property
     def completed(self) -> bool:
@@ -258,6 +270,8 @@ class ClusterNode:
             self.restarts.total,
             self.external,
             self.node.pid if isinstance(self.node, HasPid) else None,
+            exit=self.exit,
+            forced_stop=self.forced_stop,
         )
 
     def names(self) -> dict[str, Any]:
@@ -361,7 +375,7 @@ class ClusterNode:
         if self.external and self.starts and self.state not in (_RUNNING, NodeState.PAUSED):
             # Its orchestrator reports a start seconds after the program may have begun to serve.
             self._listener.emit("restarting", node=self.name)
-        ends = self._ends
+        ends, self._earlier_exit = self._ends, self.exit
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
             self.switch_address(self.placement.address)
@@ -399,7 +413,21 @@ class ClusterNode:
         self._listener.emit("version", node=self.name, name=self.version)
 
     async def stop(self) -> Evidence:
-        return await self._end(self.node.stop)
+        self.forced_stop = ""
+        return await self._end(self._stop_program)
+
+    async def _stop_program(self) -> Evidence:
+        evidence = await self.node.stop()
+        # The status suffices for a backend on which no process can outlive the main one.
+        is_graceful = self.launch is not None and self.launch.stop.signal != "SIGKILL"
+        is_forced = evidence.data.get("forced", is_graceful and self.node.exit_status == _KILLED)
+        if is_forced and evidence.hold is not InjectionStatus.SKIPPED:
+            self.had_forced_stop = True
+            self.forced_stop = (
+                f"{self.name} did not exit in time after its stop signal, "
+                f"so planc killed it ({evidence.proof})"
+            )
+        return evidence
 
     async def kill(self) -> Evidence:
         return await self._end(self.node.kill)

@@ -17,6 +17,10 @@ def field_of_node(node: Any, name: str) -> Any:
             return getattr(node, name)
         case "version":
             return node.version
+        case "exit":
+            return node.exit
+        case "killed":
+            return bool(node.forced_stop)
         case "ip" | "address":
             return node.placement.address
         case "ip6":
@@ -66,6 +70,8 @@ class NodeSnapshot:
     """True if an orchestrator or an operator starts and configures it."""
     pid: int | None = None
     """The id of its container's first process on this host, while it runs on `docker`."""
+    exit: int | None = None
+    forced_stop: str = ""
 
     def __repr__(self) -> str:
         return self.name

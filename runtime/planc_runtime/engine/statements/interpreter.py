@@ -111,6 +111,9 @@ class Interpreter:
         await self._injector.finish_armed()
         self._has_run_first_statement = bool(faults)
 
+    def finish_body(self) -> None:
+        self._steps.finish()
+
     async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
         for monitor, task in self._monitors:
@@ -285,7 +288,7 @@ class Interpreter:
             check_limit(limits.REPEATS, int(value_of(n, self._context.scope()))),
         )
         self._recorder.pending.loop(location, self._loop_text(location), count)
-        return iter(range(count))
+        return self._steps.rounds(count)
 
     def _loop_text(self, location: SourceLocation) -> str:
         return self._config.line(location).text.partition(" {")[0]

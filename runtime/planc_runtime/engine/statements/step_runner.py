@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import math
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.controls.controller import Controller
@@ -37,6 +38,7 @@ from planc_runtime.history.windows import Window
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
+from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
@@ -45,6 +47,9 @@ from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
 
 
 class StepRunner:
@@ -61,7 +66,10 @@ class StepRunner:
         conditions: Conditions,
         evaluator: ExpectationEvaluator,
         missed_deadlines: MissedDeadlines,
+        new_leak_checks: Callable[[], LeakChecks],
     ) -> None:
+        self._new_leak_checks = new_leak_checks
+        self._leak_checks: LeakChecks | None = None
         self._context = context
         self._recorder = recorder
         self._oplog = oplog
@@ -96,7 +104,21 @@ class StepRunner:
             case "stays":
                 await self.stays(step.location, step.arguments[0], options["seconds"])
             case "expect":
-                await self.expect(step.location, step.arguments[0], options["window"])
+                await self.expect(
+                    step.location, step.arguments[0], options["window"], in_block=True
+                )
+
+    def rounds(self, count: int) -> Iterator[int]:
+        """Yield the rounds of a `repeat`, including those that a `levels off` in it needs."""
+        taken_before = self._leak_checks.taken if self._leak_checks else 0
+        yield from range(count)
+        if self._leak_checks:
+            yield from self._leak_checks.extra_rounds(count, taken_before)
+
+    def finish(self) -> None:
+        """Record the verdicts that had to wait for the end of the body."""
+        if self._leak_checks:
+            self._leak_checks.finish()
 
     async def wait(self, seconds: Any) -> None:
         await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._context.scope())))
@@ -173,8 +195,18 @@ class StepRunner:
             record(await self._conditions.stays(condition, length, cut=record))
 
     async def expect(
-        self, location: SourceLocation | None, expectation: Any, window: Window | None
+        self,
+        location: SourceLocation | None,
+        expectation: Any,
+        window: Window | None,
+        *,
+        in_block: bool = False,
     ) -> None:
+        if isinstance(expectation, LevelsOff):
+            self._leak_checks = self._leak_checks or self._new_leak_checks()
+            # Waiting would shift the timeline of a block.
+            await self._leak_checks.sample(location, expectation, may_wait=not in_block)
+            return
         if self._recorder.summary.run is Run.STRESS and has_measure(expectation):
             self._recorder.notes.is_partial = True
             await self._check_race_errors(location, expectation, window)

@@ -81,6 +81,8 @@ class FinishedRun:
 
 def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
     """Return the summary of the run that decides, with what only the other run has found."""
+    killed = sorted({*stress.summary.killed_nodes, *declared.summary.killed_nodes})
+    stress.summary.killed_nodes = declared.summary.killed_nodes = killed
     if declared.notes.ends_in_outage:
         _withdraw(ResultKind.NOT_SERVING, stress.summary)
     if declared.notes.errors:

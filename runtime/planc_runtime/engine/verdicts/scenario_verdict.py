@@ -418,6 +418,7 @@ class ScenarioOutcome:
         summary.errors = self.config.errors.ranked(self._settled_at)
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]
+        summary.killed_nodes = [e.machine for e in self.topology.nodes() if e.had_forced_stop]
         summary.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)

@@ -10,7 +10,7 @@ import contextlib
 import ipaddress
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 GONE = frozenset("ZXx")
@@ -23,6 +23,8 @@ class Process(NamedTuple):
     parent: int
     group: int
     state: str
+    started: int = 0
+    """Clock ticks since boot. With the pid, it identifies a process."""
 
 
 def read(pid: int | str) -> Process | None:
@@ -42,6 +44,12 @@ def descendants(root: int) -> list[Process]:
         found += [process for process in next_generation if process.state not in GONE]
         generation = [process.pid for process in next_generation]
     return found
+
+
+def is_gone(pid: int, started: int) -> bool:
+    """Return whether a process has exited, even if its pid has been reused."""
+    process = read(pid)
+    return process is None or process.started != started or process.state in GONE
 
 
 def is_stopped(pid: int) -> bool:
@@ -80,25 +88,50 @@ def thread_count(pid: int) -> int:
 def listening(pid: int) -> list[str]:
     """List the sorted TCP endpoints on which a process listens, as `address:port`."""
     own = _sockets(pid)
-    found = set()
+    return sorted({endpoint for inode, endpoint in listeners(pid).items() if inode in own})
+
+
+def listeners(pid: int) -> dict[str, str]:
+    """Return the endpoints of all listening TCP sockets in a process's network, by inode."""
+    found = {}
     for table, size in (("tcp", 4), ("tcp6", 16)):
         try:
             with open(f"/proc/{pid}/net/{table}") as file:
                 rows = [line.split() for line in file.readlines()[1:]]
         except OSError:
             continue
-        found |= {_endpoint(row[1], size) for row in rows if row[3] == "0A" and row[9] in own}
-    return sorted(found)
+        found |= {row[9]: _endpoint(row[1], size) for row in rows if row[3] == "0A"}
+    return found
 
 
-def _sockets(pid: int) -> set[str]:
-    """Return the inodes of the sockets that a process has open."""
+def tcp_sockets(pid: int) -> set[str]:
+    """Return the inodes of the TCP sockets that a process has open.
+
+    The tables in /proc/net omit a connection that was reset, although its socket may have leaked.
+    """
     found = set()
+    for inode, path in _sockets(pid).items():
+        with contextlib.suppress(OSError):
+            if os.getxattr(path, "system.sockprotoname").startswith((b"TCP", b"MPTCP")):
+                found.add(inode)
+    return found
+
+
+def connection_count(pids: Sequence[int]) -> int:
+    """Count the TCP sockets of one node's processes that do not listen, a shared one once."""
+    held = {inode for pid in pids for inode in tcp_sockets(pid)}
+    return len(held - listeners(pids[0]).keys()) if held else 0
+
+
+def _sockets(pid: int) -> dict[str, str]:
+    """Return the paths of the sockets that a process has open, by inode."""
+    found = {}
     with contextlib.suppress(OSError):
         for name in os.listdir(f"/proc/{pid}/fd"):
             with contextlib.suppress(OSError):
-                target = os.readlink(f"/proc/{pid}/fd/{name}")
-                found.add(target.removeprefix("socket:[").removesuffix("]"))
+                target = os.readlink(path := f"/proc/{pid}/fd/{name}")
+                if target.startswith("socket:["):
+                    found[target.removeprefix("socket:[").removesuffix("]")] = path
     return found
 
 
@@ -135,5 +168,7 @@ def _stat(path: str) -> Process | None:
     except OSError:
         return None
     # The program name is in parentheses and can itself contain spaces and parentheses.
-    state, parent, group = content[content.rindex(b")") + 2 :].split(None, 3)[:3]
-    return Process(int(content.split(None, 1)[0]), int(parent), int(group), state.decode())
+    fields = content[content.rindex(b")") + 2 :].split(None, 20)
+    state, parent, group = fields[:3]
+    pid = int(content.split(None, 1)[0])
+    return Process(pid, int(parent), int(group), state.decode(), int(fields[19]))

@@ -1,11 +1,11 @@
-"""Conformance tests for signals to a node's main process."""
+"""Conformance tests for signals to a node's processes."""
 
 from __future__ import annotations
 
 import asyncio
 from typing import cast
 
-from planc_runtime.interfaces.backend import SendsSignals
+from planc_runtime.interfaces.backend import CrashesChildren, SendsSignals
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.testing.cluster_fixture import READY_WITHIN, ClusterFixture
@@ -55,3 +55,12 @@ class TestSignals:
         await cluster.start("n1")
         await cluster.node("n1").kill()
         assert (await _sending(cluster).send_signal("n1", "HUP")).hold is InjectionStatus.SKIPPED
+
+    @scenario("crash_child")
+    async def test_a_server_is_not_mistaken_for_a_child(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        assert isinstance(cluster.world, CrashesChildren)
+        world = cast(CrashesChildren, cluster.world)
+        assert await world.count_children("n1") == 0
+        assert (await world.crash_child("n1")).hold is InjectionStatus.SKIPPED
+        assert await cluster.request("n1", "echo here") == "here"

@@ -77,7 +77,9 @@ class ProcessFaults:
         outcome = "killed by SIGKILL" if status == -9 else f"ended with status {status}"
         after = "" if signal == "SIGKILL" else f" after {signal}"
         return installed(
-            f"{_pids(result)} in pod {agent.pod.pod} {outcome}{after}", pids=result["pids"]
+            f"{_pids(result)} in pod {agent.pod.pod} {outcome}{after}",
+            pids=result["pids"],
+            forced=status == -9 and signal != "SIGKILL",
         )
 
     async def release(self, node: str) -> None:

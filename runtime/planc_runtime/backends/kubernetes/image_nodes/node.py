@@ -250,7 +250,8 @@ class ImageNode:
             return indeterminate(f"container {incarnation.id[:12]} did not end after SIGKILL")
         return installed(
             f"container {incarnation.id[:12]} ended {time.monotonic() - began:.1f} s after "
-            + (f"{policy.signal}, by SIGKILL" if killed else policy.signal)
+            + (f"{policy.signal}, by SIGKILL" if killed else policy.signal),
+            forced=bool(killed),
         )
 
     async def _exits(self, incarnation: Incarnation, seconds: float) -> bool:
