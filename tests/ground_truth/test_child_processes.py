@@ -24,7 +24,6 @@ service NAME_service {
   ready log "up" within 60s
   stop SIGTERM, then SIGKILL after 100ms
 }
-cluster NAME_cluster { nodes 1 of NAME_service as NAME }
 """
 BODY = r"""
   expect [children(piped), children(silent), children(single)] == [3, 3, 0]
@@ -53,7 +52,10 @@ BODY = r"""
 
 def run(project, body, backend="local"):
     services = [SERVICE.replace("NAME", k).replace("COMMAND", v) for k, v in COMMANDS.items()]
-    text = f'plan "Workers"{"".join(services)}scenario "it" {{{body}}}'
+    nodes = "\n".join(f"nodes 1 of {name}_service as {name}" for name in COMMANDS)
+    text = (
+        f'plan "Workers"{"".join(services)}cluster all_nodes {{{nodes}}}\nscenario "it" {{{body}}}'
+    )
     text = text.replace("PREFORK", f"{sys.executable} -S {{node.data}}/prefork.py")
     return run_plan(project, text, backend=backend).summary
 

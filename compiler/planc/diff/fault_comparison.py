@@ -26,6 +26,8 @@ _MILDER = {
     ("crash", "stop"),
     ("crash", "restart"),
     ("crash", "pause"),
+    ("crash", "crash_child"),
+    ("crash_child", "signal"),
     ("partition", "partition_one_way"),
     ("partition", "slow"),
     ("partition", "drop"),

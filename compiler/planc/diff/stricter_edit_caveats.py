@@ -110,6 +110,8 @@ def of_statements(statements: object) -> Caveat:
         found += [other_load, longer_load]
     if any(isinstance(each, m.For) and each.largest for each in parts):
         found.append(always("a scenario with `find largest` gets no stress run"))
+    if any(isinstance(each, m.ExpectLevelsOff) for each in parts):
+        found.append(always("with more samples, a number may grow for longer before it levels off"))
     waiting = (each for each in parts if isinstance(each, m.Eventually | m.WaitUntil | m.Stays))
     return either(*found, *map(later_steps, waiting))
 

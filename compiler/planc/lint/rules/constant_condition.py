@@ -37,7 +37,10 @@ def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
         for part in m.walk(scenario.body):
             condition = _condition(part)
-            if condition is not None and (message := _constant_reason(condition)):
+            message = "" if condition is None else _constant_reason(condition)
+            if isinstance(part, m.ExpectLevelsOff) and constant_folding.known(part.value):
+                condition, message = part.value, "a constant cannot grow"
+            if condition is not None and message:
                 yield Finding(
                     condition.span,
                     message,

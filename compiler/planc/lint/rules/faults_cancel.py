@@ -21,6 +21,7 @@ _HEALED_BY = {"start": ("crash", "stop"), "resume": ("pause",)}
 _NEED_RUNNING_NODE = (
     "pause", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "flap", "isolate",
     "slow_disk", "fail_fsync", "throttle_cpu", "limit_memory", "exhaust_files", "fail_names",
+    "crash_child",
 )  # fmt: skip
 """The faults that affect only a running node. A full disk or a clock skew persists until it
 restarts.
