@@ -26,7 +26,11 @@ GENERATED_KINDS = DELAY_KINDS | {
 DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
 """Faults that a hunt injects only into single calls, at failure points."""
 POINT_KINDS = DISK_ERRORS | {"crash", "cut", "lose_unsynced"}
-KINDS_BY_NAME = {kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS)}
+INCIDENT_KINDS = frozenset({"cut_silently", "cut_mid_reply", "hang_up", "crash_child"})
+"""Faults that a hunt injects only in the incidents with which it opens."""
+KINDS_BY_NAME = {
+    kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS | INCIDENT_KINDS)
+}
 """The kinds by the names that plans and planc.yaml use."""
 SERVES_AGAIN = "serves-again"
 """The tag of a scenario whose requests must all work again after its faults."""

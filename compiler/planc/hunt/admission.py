@@ -43,6 +43,8 @@ class Slot:
     """One run's permission to execute."""
 
     alone: bool
+    is_urgent: bool = False
+    """One such run executes whatever the load is."""
     peak: int = 1
     """The largest number of runs that executed at once during this one."""
     readings: int = 0
@@ -70,9 +72,11 @@ class Admission:
         """The number of concurrent runs. It falls after a saturation and then recovers slowly."""
 
     @contextmanager
-    def slot(self, *, alone: bool, cancelled: Callable[[], bool]) -> Iterator[Slot | None]:
+    def slot(
+        self, *, alone: bool, cancelled: Callable[[], bool], is_urgent: bool = False
+    ) -> Iterator[Slot | None]:
         """Wait for a run's turn. Yield None if it is cancelled first."""
-        slot = Slot(alone)
+        slot = Slot(alone, is_urgent)
         try:
             yield slot if self._wait(slot, cancelled) else None
         finally:
@@ -94,9 +98,10 @@ class Admission:
         alone: bool,
         may_repeat: bool = True,
         trusts_pass: bool = False,
+        is_urgent: bool = False,
     ) -> TrialResult:
         """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
-        with self.slot(alone=alone, cancelled=cancelled) as slot:
+        with self.slot(alone=alone, cancelled=cancelled, is_urgent=is_urgent) as slot:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
@@ -132,7 +137,7 @@ class Admission:
         with self._changed:
             self._waiting.append(slot)
             # Replays go first, or each would wait for a whole round of new schedules.
-            self._waiting.sort(key=lambda each: not each.alone)
+            self._waiting.sort(key=lambda each: (not each.is_urgent, not each.alone))
         while not cancelled():
             with self._changed:
                 if self._waiting[0] is slot:
@@ -158,7 +163,7 @@ class Admission:
             return True
         if slot.alone or self._running[0].alone:
             return False
-        if not self._by_load:
+        if not self._by_load or (slot.is_urgent and not any(e.is_urgent for e in self._running)):
             return True
         if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
             return False

@@ -6,12 +6,14 @@ improves that finding if there is time.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.lost_files import describe_lost_files
+from planc.hunt.opening import suspects
 from planc.hunt.parameter_variation import with_planned_clients
 from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -39,6 +41,7 @@ _NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
 """The limits on the runs that look for the files whose loss matters."""
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
+_EPISODE_FAILURES = 2
 _PASSING_SHARE = 0.3
 _NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
@@ -110,6 +113,11 @@ class _Confirmation:
             # It has one fault and one client already, and milder faults at its step have passed.
             notes = [*self._control_with_other_triggers(), *self._control_without_faults()]
             notes += [*self._describe_lost_files(), *self._describe_replays()]
+        elif self._trial.episode is not None:
+            notes = [*self._isolate_episode(draft)]
+            self._control_with_claimed_faults()
+            notes += [*self._control_without_bug(), *self._control_without_faults()]
+            notes += self._describe_lost_files()
         else:
             notes = [*self._shrink()]
             self._control_with_claimed_faults()
@@ -120,7 +128,7 @@ class _Confirmation:
         self._store.save(finding, replacing=draft)
         return finding
 
-    def _format(self, notes: list[str], draft: Finding | None = None) -> Finding:
+    def _format(self, notes: list[str], draft: Finding | None = None, path: str = "") -> Finding:
         trial, result = self._trial, self._result
         violation = result.reproduced(self._violation) or self._violation
         if needs := unclaimed_needs(trial, result):
@@ -128,14 +136,48 @@ class _Confirmation:
             unproven = f"It has {needs}. The hunt could not check whether the failure needs that."
             notes = [label if self._is_need_proven else unproven, *notes]
         notes = [*notes, self._remark] if self._remark else notes
-        path = self._store.reserve_path(trial, violation, draft)
-        timeline = (_TIMELINE_HEADING, *result.timeline) if result.timeline else ()
+        path = path or self._store.reserve_path(trial, violation, draft)
+        # The plan of an episode reads as its own timeline.
+        has_timeline = result.timeline and trial.episode is None
+        timeline = (_TIMELINE_HEADING, *result.timeline) if has_timeline else ()
         details = (*timeline, *violation.evidence, *notes)
         return replace(
             self._store.format(trial, violation, path, details, catches=self._catches),
             result=replace(result, violations=self._consequences),
             is_shrunk=not self._is_cut_short,
         )
+
+    def _isolate_episode(self, draft: Finding) -> Iterator[str]:
+        """Find the shortest part of an opening that fails twice in a row on new clusters."""
+        original, seen = self._original
+        has_failed = False
+        for candidate in suspects(original):
+            # An episode that was the first of its cluster has failed on a new one already.
+            failures = int(candidate == original and not original.earlier)
+            while failures < _EPISODE_FAILURES:
+                result = self._attempt(candidate, self._store.unsaved(candidate))
+                if result.verdict in UNFINISHED:
+                    self._is_cut_short = not (has_failed or failures)
+                    yield "It was not replayed, because the hunt ended."
+                    yield from _describe_logs(seen)
+                    return
+                if not (same := [e for e in result.violations if e.key == self._violation.key]):
+                    break
+                failures += 1
+                if failures == _EPISODE_FAILURES or not has_failed:
+                    self._trial, self._result, self._violation = candidate, result, same[0]
+                    self._consequences, has_failed = result.violations, True
+                    self._store.save(self._format([_NOT_CONTROLLED], path=draft.plan.path))
+            else:
+                if not self._confirmer.deterministic:
+                    yield f"It failed in {failures} of {failures} runs."
+                return
+        yield (
+            "It failed in 1 of 2 runs."
+            if has_failed
+            else "It failed once, but not on a new cluster."
+        )
+        yield from _describe_logs(seen)
 
     # --- shrinking --------------------------------------------------------------------------------
 
@@ -198,6 +240,8 @@ class _Confirmation:
     def _attempt(self, trial: Trial, plan: PlanFile | None, reserve: int = 0) -> TrialResult:
         # A failure at a step is slow because its check waits in vain. Its controls are not.
         share = _PASSING_SHARE if self._is_triggered and trial != self._trial else 1.0
+        if trial.episode is not None:
+            share = (1 + len(trial.earlier)) / (1 + len(self._trial.earlier))
         if not self._confirmer.has_time(self._result.seconds * (share + reserve)):
             return TrialResult(NOT_STARTED)
         try:
@@ -250,6 +294,7 @@ class _Confirmation:
                 self._catches = False
                 yield "This is the original schedule. The other results are those of a smaller one."
             yield f"It failed once, but in none of {len(outcomes)} replays."
+            yield from _describe_logs(self._original[1])
         elif not (all(outcomes) and self._confirmer.deterministic):
             yield f"It failed in {sum(outcomes)} of {len(outcomes)} runs."
 
@@ -315,6 +360,11 @@ class _Confirmation:
                 return
             self._trial, self._result = control, result
         yield "Control: it also fails without any fault."
+
+
+def _describe_logs(first: TrialResult) -> Iterator[str]:
+    if first.kept is not None:
+        yield f"The logs of its first failure are in {os.path.relpath(first.kept)}."
 
 
 def _describe_verdict(verdict: str) -> str:

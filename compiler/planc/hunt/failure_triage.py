@@ -7,7 +7,14 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from planc.hunt.failure_causes import Cause, families_in, families_of, without_triggers
+from planc.hunt.failure_causes import (
+    Cause,
+    effects_in,
+    effects_of,
+    families_in,
+    families_of,
+    without_triggers,
+)
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.finding_store import Finding, known_bug_in
 from planc.hunt.stats import HuntStats
@@ -20,7 +27,7 @@ from planc.syntax.traversal import walk
 _MAX_FINDINGS_PER_CHECK = 5
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class _Failure:
     trial: Trial
     result: TrialResult
@@ -34,11 +41,21 @@ class _Failure:
     @property
     def signature(self) -> object:
         symptoms = {each.symptom for each in self.result.violations}
+        if self.trial.episode is not None:
+            return self.checks, symptoms, effects_of(self.trial)
         return self.checks, symptoms, families_of(self.trial, self.result)
+
+    def waits_for(self, other: _Failure) -> bool:
+        """Return whether the finding of another failure may make this one a duplicate."""
+        if self.checks.isdisjoint(other.checks):
+            return False
+        if self.trial.episode is None:
+            return other.trial.episode is None or not self.trial.is_at_points
+        return other.trial.episode is not None and effects_of(other.trial) <= effects_of(self.trial)
 
 
 class Triage:
-    """A queue of failures. Only one worker at a time examines the failures of a check."""
+    """A queue of failures. Those that may have one cause are examined one at a time."""
 
     def __init__(
         self, confirmer: Confirmer, stats: HuntStats, unresolved: UnresolvedSchedules
@@ -48,7 +65,7 @@ class Triage:
         self._unresolved = unresolved
         self._lock = threading.Lock()
         self._queue: list[_Failure] = []
-        self._busy: set[tuple[frozenset[str], ViolationKey]] = set()
+        self._busy: list[_Failure] = []
         self._causes: dict[frozenset[str], list[Cause]] = defaultdict(list)
         self._rechecked: set[tuple[str, ViolationKey]] = set()
         self._invalid_checks: set[tuple[str, ViolationKey]] = set()
@@ -72,24 +89,35 @@ class Triage:
                 yield from self._examine(failure)
             finally:
                 with self._lock:
-                    self._busy -= failure.checks
+                    self._busy.remove(failure)
+
+    def without_invalid_checks(self, trial: Trial) -> Trial:
+        """Drop the inferred checks that would end every cluster of the opening at once."""
+        base = trial.base
+        steps = tuple(e for e in base.steps if (base.location, e) not in self._invalid_checks)
+        return replace(trial, base=replace(base, steps=steps))
 
     def _take(self) -> _Failure | None:
         with self._lock:
             for index, failure in enumerate(self._queue):
-                if self._busy.isdisjoint(failure.checks):
-                    self._busy |= failure.checks
+                if not any(map(failure.waits_for, self._busy)):
+                    self._busy.append(failure)
                     return self._queue.pop(index)
         return None
 
     def _examine(self, failure: _Failure) -> Iterator[Finding]:
         trial, result = failure.trial, failure.result
-        causes, families = self._causes[trial.base.services], families_of(trial, result)
-        # A run of a triggered finding ends at its first violation, so its consequences are unknown.
-        triggered = [each for each in causes if each.is_triggered]
-        if any(each.explains(e, families) for each in triggered for e in result.violations):
+        all_causes = self._causes[trial.base.services]
+        causes = [each for each in all_causes if each.can_explain(trial)]
+        families = None if trial.episode else families_of(trial, result)
+        # The run of such a finding ends at its first violation, so its consequences are unknown.
+        is_real = not self._confirmer.deterministic
+        partial = [each for each in causes if each.is_triggered or (each.is_of_episode and is_real)]
+        if any(each.explains(e, families) for each in partial for e in result.violations):
             self._count_duplicate(failure)
-            if rest := without_triggers(trial, [e for e in triggered if e.families <= families]):
+            if families and (
+                rest := without_triggers(trial, [e for e in partial if e.families <= families])
+            ):
                 self._run_remainder(rest, result.seconds)
             return
         explaining: list[Cause] = []
@@ -98,7 +126,8 @@ class Triage:
             if (trial.base.location, violation.key) in self._invalid_checks:
                 continue
             if not any(each.explains(violation, families) for each in causes):
-                causes += self._earlier_causes(failure, violation)
+                all_causes += self._earlier_causes(failure, violation)
+            causes = [each for each in all_causes if each.can_explain(trial)]
             related = [each for each in causes if each.covers(violation)]
             if len(related) >= _MAX_FINDINGS_PER_CHECK:
                 continue
@@ -110,7 +139,7 @@ class Triage:
                 yield self._confirm(failure, violation, related)
         if is_duplicate:
             self._count_duplicate(failure)
-        if explaining and (rest := without_triggers(trial, explaining)):
+        if explaining and families and (rest := without_triggers(trial, explaining)):
             # The known bug may hide another one, because a check reports its first violation.
             self._run_remainder(rest, result.seconds)
 
@@ -129,7 +158,13 @@ class Triage:
         consequences = frozenset(each.key for each in finding.result.violations)
         for each in {violation, finding.violation}:
             cause = Cause(
-                finding.plan.path, each, families, consequences, finding.trial.is_at_points
+                finding.plan.path,
+                each,
+                families,
+                consequences,
+                finding.trial.is_at_points,
+                effects_of(finding.trial) if finding.trial.episode else None,
+                finding.trial.episode is not None,
             )
             known = self._causes[failure.trial.base.services]
             if not any(e.path == cause.path and e.explains(each, families) for e in known):
@@ -160,7 +195,11 @@ class Triage:
                 others = frozenset(each.key for each in failure.result.violations)
                 triggered = tuple(e for e in walk(tree) if isinstance(e, n.Fault) and e.trigger)
                 families = families_in(triggered or tree)
-                yield Cause(plan.path, found, families, others, bool(triggered))
+                is_idle = any(isinstance(each, n.Over) for each in walk(tree))
+                effects = (
+                    None if triggered else effects_in(tree, failure.trial.base, is_idle=is_idle)
+                )
+                yield Cause(plan.path, found, families, others, bool(triggered), effects)
 
     def _needs_own_faults(self, trial: Trial, violation: TrialViolation) -> bool:
         """Return whether an inferred check fails without the scenario's own faults, and drop it."""
@@ -183,5 +222,3 @@ class Triage:
         if failure.is_schedule and valid:
             with self._lock:
                 self._stats.duplicates += 1
-            reason = f"`{valid[0].text}`: {valid[0].measured}"
-            self._unresolved.add("duplicate", failure.trial, reason)

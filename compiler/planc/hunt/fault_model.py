@@ -14,7 +14,13 @@ from typing import Any
 from planc import model as m
 from planc.errors import UsageError, suggestion
 from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
-from planc_vocabulary.hunt_faults import DELAY_KINDS, DISK_ERRORS, GENERATED_KINDS, KINDS_BY_NAME
+from planc_vocabulary.hunt_faults import (
+    DELAY_KINDS,
+    DISK_ERRORS,
+    GENERATED_KINDS,
+    INCIDENT_KINDS,
+    KINDS_BY_NAME,
+)
 
 RELATED_KINDS = (
     ("crash", "restart", "stop"),
@@ -71,6 +77,8 @@ class FaultModel:
     """The faults to try after the tolerated ones. There are none unless those are a guess."""
     unclaimed_at_points: frozenset[str] = frozenset()
     """The same for the faults that only the points stage injects."""
+    unclaimed_in_incidents: frozenset[str] = frozenset()
+    """The same for those that only the incidents of the opening have."""
     recovery_seconds: float = MIN_RECOVERY_SECONDS
     """The time in which a node must be ready again."""
     is_called: bool = False
@@ -180,8 +188,15 @@ def build_fault_models(
             yield replace(model, origin="declared")
         else:
             without = config.get("without", ())
-            errors = DISK_ERRORS.difference(KINDS_BY_NAME[name] for name in without)
-            yield replace(model, unclaimed=_unclaimed(model, without), unclaimed_at_points=errors)
+            excluded = {KINDS_BY_NAME[name] for name in without}
+            excluded |= {"crash_child"} if "crash" in excluded or not model.max_down else set()
+            excluded |= INCIDENT_KINDS - {"crash_child"} if "cut" in excluded else set()
+            yield replace(
+                model,
+                unclaimed=_unclaimed(model, without),
+                unclaimed_at_points=DISK_ERRORS - excluded,
+                unclaimed_in_incidents=INCIDENT_KINDS - excluded - tolerated.kinds,
+            )
 
 
 def _timeout(plan: m.Plan, workload: m.Workload) -> float:
@@ -284,7 +299,7 @@ def infer_tolerated(tested: FaultKinds) -> FaultKinds:
     if "upgrade" in kinds:
         kinds |= {"restart"}
     related = {kind for group in RELATED_KINDS if kinds.intersection(group) for kind in group}
-    return FaultKinds(DELAY_KINDS | related, tested.cluster_wide)
+    return FaultKinds(DELAY_KINDS | related | (kinds & INCIDENT_KINDS), tested.cluster_wide)
 
 
 def _apply_config(

@@ -8,11 +8,13 @@ import textwrap
 import threading
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, fault_keywords, print_plan
+from planc.hunt.finding_titles import title_of
+from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, print_plan
 from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.pipeline.lint_driver import lint_files
@@ -28,7 +30,7 @@ DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
 REPLAY_FILE = "hunt-replay.plan"
 """The name under which a finding is compiled before it is complete."""
-_MAX_NAME_LENGTH = 50
+_MAX_NAME_LENGTH = 64
 _COMMENT_WIDTH = 96
 
 
@@ -94,9 +96,7 @@ class FindingStore:
         by the draft of the same finding.
         """
         own = self._root / draft.plan.path if draft else None
-        keywords = fault_keywords(trial)
-        words = " ".join([_subject(violation), *(["after", *keywords] if keywords else [])])
-        words = re.sub(r"[^a-z0-9]+", " ", words.lower())
+        words = re.sub(r"[^a-z0-9]+", " ", title_of(trial, violation).lower())
         name = "_".join(textwrap.shorten(words, _MAX_NAME_LENGTH, placeholder="").split())
         name, folder = name or "finding", self._folder_for(trial)
         number, path = 1, folder / f"{name}.plan"
@@ -130,14 +130,16 @@ class FindingStore:
             f"Found by: {self._command}",
             f"Replay with: planc run {path}{on}{plant}",
         ]
-        keywords = fault_keywords(trial)
-        title = _subject(violation) + (f" through {' and '.join(keywords)}" if keywords else "")
-        allowed = [("fixed-seed", "a schedule that was found, kept as it was")]
+        # On real servers, a seed adds nothing to an episode, which has no random choice.
+        is_pinned = self._backend == "sim" or trial.episode is None
+        allowed = [("fixed-seed", "this seed reproduces the failure")] if is_pinned else []
         saved = replace(trial, must_serve=violation.kind is ResultKind.NOT_SERVING)
-        text = print_plan(saved, comments, allowed, title, catches=catches)
-        if rules := self._violated_lint_rules(path, text):
-            allowed += [(rule, "as it was found") for rule in rules]
-            text = print_plan(saved, comments, allowed, title, catches=catches)
+        title = title_of(trial, violation)
+        printed = partial(
+            print_plan, saved, comments, title=title, catches=catches, is_pinned=is_pinned
+        )
+        if rules := self._violated_lint_rules(path, text := printed(allowed)):
+            text = printed([*allowed, *((rule, "as it was found") for rule in rules)])
         return Finding(PlanFile(path, text), violation, trial, tuple(details))
 
     def save(self, finding: Finding, replacing: Finding | None = None) -> None:
@@ -183,10 +185,6 @@ def _wrap(line: str) -> list[str]:
 
 def _literal(string: n.Text) -> str:
     return "".join(part for part in string.parts if isinstance(part, str))
-
-
-def _subject(violation: TrialViolation) -> str:
-    return violation.text.removeprefix("invariant ").removeprefix("expect ")
 
 
 def _headline(violation: TrialViolation) -> str:

@@ -1,44 +1,70 @@
-"""The fixed schedules with which every hunt begins, because they find the most for their time.
+"""The trials with which every hunt begins: each incident at each cluster that it can happen to.
 
-They crash each service under load, restart each service while each of its dependencies is down,
-and cut each service's power. They draw nothing at random, so no seed can miss them.
+They draw nothing at random, so no seed can miss them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import zip_longest
 
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.fault_model import FaultModel
+from planc.hunt.fault_model import DOWN_KINDS, FaultModel
 from planc.hunt.fault_schedule import Schedule, ScheduledFault, expected_end
-from planc.hunt.syntax_node_helpers import GENERATED, name
+from planc.hunt.shared_clusters import is_repeatable
+from planc.hunt.syntax_node_helpers import GENERATED, call, duration, group, name
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.hunt.trial import Episode, Trial
 from planc.syntax import nodes as n
+from planc.vocabulary import incidents
+from planc.vocabulary.incidents import Blow, Incident, Victim
+from planc_vocabulary.hunt_faults import INCIDENT_KINDS
 
-_LEAD, _GAP, _DOWNTIME = 1000, 1000, 500
-"""Milliseconds of load before the first fault and between two, and for which a node is down."""
-_REPLICA_LEAD = 1500
+_LEAD, _TAIL = 1000, 1000
+"""Milliseconds of load before the first fault of an episode, and after its last."""
+_SHORT_LEAD = 200
+"""The same in a loop, or after another episode."""
+_IDLE_TAIL = 2000
+"""The time in which a service reconnects by itself, before a request could make it do so."""
+_REPLICA_TAIL = 3000
 """A replicated cluster must have recovered before its next node goes down."""
-_DEPENDENCY_DOWNTIME = 3000
-"""This exceeds the timeouts with which services usually connect to each other."""
-_MAX_LENGTH = 12_000
-_MAX_NODES = 3
-"""The number of nodes of one cluster that go down in turn."""
+_MORE_CHANCES = 4
+_LONGEST_STALL = 31_000
+_MAX_NODES, _MAX_CHILDREN = 3, 8
+"""The number of nodes of one cluster, and of children of one node, that go down in turn."""
 
 
-@dataclass(frozen=True)
-class OpeningSchedule:
-    base: BaseScenario
-    schedule: Schedule
-    extra_kind: str = ""
-    """The kind of fault in it that the plans do not claim to tolerate."""
+def episodes(base: BaseScenario, unsupported: Collection[str], *, is_real: bool) -> Iterator[Trial]:
+    """Yield a trial without a seed for each episode, in the order in which they should run."""
+    models = sorted((e for e in base.fault_models if e.nodes), key=lambda each: each.is_stock)
+    for incident in (*incidents.OPENING, *incidents.LONG_INCIDENTS):
+        has_more_loads = incident.is_idle or incident.repeats > 1
+        is_possible = is_repeatable(base) or not has_more_loads
+        # A simulated node has no descriptors of its own.
+        for model in models if is_possible and (is_real or not incident.watches_leaks) else ():
+            yield from _Staging(base, incident, model, unsupported).trials()
 
 
-def opening(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[OpeningSchedule]:
-    """Return the first schedule of each base scenario, then the second of each, and so on."""
-    rounds = zip_longest(*(_schedules(base, unsupported) for base in distinct_loads(bases)))
-    return [each for schedules in rounds for each in schedules if each is not None]
+def hurried(trial: Trial) -> Trial:
+    """Return an episode for a cluster whose connections are open, and that has data to lose."""
+    spare = min(each.at for each in trial.schedule) - _SHORT_LEAD
+    if spare <= 0 or trial.load_duration is None:
+        return trial
+    schedule = tuple(replace(each, at=each.at - spare) for each in trial.schedule)
+    return replace(trial, schedule=schedule, load_duration=trial.load_duration - spare)
+
+
+def suspects(failed: Trial) -> Iterator[Trial]:
+    """Yield the parts of a cluster's episodes that may explain a failure in the last one."""
+    alone = replace(failed, earlier=())
+    yield alone
+    if (episode := alone.episode) and episode.repeats == 1 and is_repeatable(alone.base):
+        # A race needs several chances, and a pool may lose one connection each time.
+        yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
+    if failed.earlier[1:]:
+        yield replace(failed, earlier=failed.earlier[-1:])
+    if failed.earlier:
+        yield failed
 
 
 def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
@@ -52,77 +78,167 @@ def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
     ]
 
 
-def _schedules(base: BaseScenario, unsupported: Collection[str]) -> Iterator[OpeningSchedule]:
-    def in_turn(kind: str) -> Iterator[OpeningSchedule]:
-        models = [each.with_kind(kind).without_kinds(unsupported) for each in base.fault_models]
-        extra = kind if any(kind in each.unclaimed for each in base.fault_models) else ""
-        episodes = (episode for each in models for episode in _outages(each, kind))
-        return (OpeningSchedule(base, each, extra) for each in _packed(episodes))
+@dataclass(frozen=True)
+class _Staging:
+    """Turns an incident into the faults and statements that a cluster's fault model allows."""
 
-    yield from in_turn("crash")
-    claimed = [each.without_kinds(unsupported) for each in base.fault_models]
-    # A service's next restart would repair it, so each schedule restarts it only once.
-    for episodes in zip_longest(*map(list, _restarts_without_dependencies(claimed))):
-        yield from (OpeningSchedule(base, each) for each in _packed(filter(None, episodes)))
-    yield from in_turn("lose_unsynced")
+    base: BaseScenario
+    incident: Incident
+    victim: FaultModel
+    unsupported: Collection[str]
+
+    def trials(self) -> Iterator[Trial]:
+        if not self._applies():
+            return
+        nodes = self.victim.nodes[: _MAX_NODES if self.incident.hits_each_node else 1]
+        for schedule in filter(None, dict.fromkeys(map(self._schedule, nodes))):
+            yield self._trial(schedule)
+
+    @property
+    def _callers(self) -> list[FaultModel]:
+        """Without `depends on`, a cluster that no workload calls serves those that one does."""
+        models, victim = self.base.fault_models, self.victim
+        if self.base.is_stack:
+            return [each for each in models if victim.cluster in each.dependencies]
+        return [each for each in models if each.is_called and not victim.is_called]
+
+    def _applies(self) -> bool:
+        victim = self.victim
+        return {
+            Victim.ANY: True,
+            Victim.DEPENDENCY: bool(self._callers),
+            Victim.OWN: not victim.is_stock and is_repeatable(self.base),
+            Victim.CALLED: victim.is_called,
+            Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,
+        }[self.incident.victim]
+
+    # --- the faults -------------------------------------------------------------------------------
+
+    def _schedule(self, node: str) -> Schedule:
+        """Return nothing unless the model allows every fault that the incident depends on."""
+        schedule: Schedule = ()
+        for blow in self.incident.blows:
+            models = self._callers if blow.hits_callers else [self.victim]
+            faults = tuple(filter(None, (self._fault(blow, each, node) for each in models)))
+            if not faults and blow is not incidents.RESET.blows[0]:
+                return ()
+            schedule += faults
+        return schedule
+
+    def _fault(self, blow: Blow, model: FaultModel, node: str) -> ScheduledFault | None:
+        for kind in blow.kinds:
+            # An unclaimed fault is tried for its own sake, and never stands in for another.
+            widened = model.with_kind(kind) if len(blow.kinds) == 1 else model
+            extras = (model.tolerated.kinds & INCIDENT_KINDS) | model.unclaimed_in_incidents
+            if kind in self.unsupported or kind not in widened.usable_kinds | extras:
+                continue
+            if (target := self._target(kind, blow, widened, node)) is not None:
+                size = len(model.nodes) if isinstance(target, n.AllOf) else 1
+                return ScheduledFault(
+                    (0 if self.incident.is_idle else _LEAD) + blow.at,
+                    self._length(blow),
+                    (self._statement(kind, blow, target),),
+                    nodes_down=size * (kind in DOWN_KINDS),
+                )
+        return None
+
+    def _target(self, kind: str, blow: Blow, model: FaultModel, node: str) -> n.Expr | None:
+        size, cluster = len(model.nodes), name(model.cluster)
+        everything = n.AllOf(GENERATED, cluster) if size > 1 else name(model.nodes[0])
+        if kind in DOWN_KINDS and not model.max_down:
+            return None
+        if blow.hits_callers:
+            # A replica that stays up would hide the bug, unless the plan promises only so much.
+            is_limited = model.roles or model.configured_max_down is not None
+            return name(model.nodes[0]) if is_limited and model.max_down < size else everything
+        match self.incident.victim:
+            case Victim.REPLICATED:
+                return call("leader", cluster)
+            case Victim.DEPENDENCY | Victim.CALLED:
+                return None if kind in DOWN_KINDS and model.max_down < size else everything
+        is_wide = kind in model.tolerated.cluster_wide and model.max_down >= size
+        return everything if is_wide and self.incident.hits_each_node else name(node)
+
+    def _length(self, blow: Blow) -> int:
+        if self.incident is not incidents.STALL:
+            return blow.length
+        timeout = max(each.call_timeout for each in self.base.fault_models)
+        return min(max(blow.length, round(timeout + 1) * 1000), _LONGEST_STALL)
+
+    def _statement(self, kind: str, blow: Blow, target: n.Expr) -> n.Fault:
+        cluster = name(self.victim.cluster)
+        if kind == "partition":
+            callers = group(*(name(each.cluster) for each in self._callers))
+            return n.Fault(GENERATED, kind, (callers, cluster))
+        if blow.delay:
+            return n.Fault(
+                GENERATED, kind, (), n.Links(GENERATED, "of", cluster), duration(blow.delay)
+            )
+        return n.Fault(
+            GENERATED, kind, (target,), duration=name("good") if blow.outlasts_load else None
+        )
+
+    # --- the statements around them ---------------------------------------------------------------
+
+    def _trial(self, schedule: Schedule) -> Trial:
+        incident, victim = self.incident, self.victim
+        is_down = any(each.nodes_down for each in schedule)
+        # A node takes an unknown time to start, so the load after it is a `run` of its own.
+        tail = _IDLE_TAIL if incident.is_idle else _TAIL // 2 if is_down else _TAIL
+        episode = Episode(
+            incident,
+            victim.cluster,
+            tuple(self._before()),
+            tuple(self._after(is_down=is_down)),
+            incident.repeats,
+            incident not in incidents.OPENING or (incident.tests_internals and victim.is_stock),
+        )
+        kinds = incident.blows[-1].kinds
+        is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
+        trial = Trial(self.base, schedule, expected_end(schedule) + tail, 0, episode=episode)
+        trial = replace(trial, extra_kind=kinds[0] if is_extra else "")
+        is_loop = incident.repeats > 1 or incident is incidents.CHILD_DEATH
+        return hurried(trial) if is_loop else trial
+
+    def _before(self) -> Iterator[str]:
+        if self.incident.is_idle:
+            yield self._load(_LEAD)
+        if self.incident is incidents.CHILD_DEATH:
+            children = f"children({self.victim.nodes[0]})"
+            yield f"when {children} > 0 {{"
+            yield f"let child_processes = min({children}, {_MAX_CHILDREN})"
+            yield "repeat child_processes times {"
+
+    def _after(self, *, is_down: bool) -> Iterator[str]:
+        incident, victim, node = self.incident, self.victim, self.victim.nodes[0]
+        if incident is incidents.CHILD_DEATH:
+            # A server may exit with its child, and leave the restart to its supervisor.
+            yield from (
+                f"when not {node}.running {{",
+                f"start {node}",
+                _ready(victim),
+                "}",
+                "}",
+                "}",
+            )
+        if incident is incidents.RESTART and not victim.is_stock:
+            yield f"expect not {node}.killed"
+        if is_down:
+            callers = self._callers if incident is incidents.START_ALONE else []
+            yield from map(_ready, (victim, *callers))
+        if (is_down or incident.is_idle) and is_repeatable(self.base):
+            yield self._load(_REPLICA_TAIL if victim.roles and len(victim.nodes) > 1 else _TAIL)
+        if incident.watches_leaks:
+            watched = self._callers if incident.victim is Victim.DEPENDENCY else [victim]
+            yield from (f"expect open_files({each.nodes[0]}) levels off" for each in watched)
+
+    def _load(self, milliseconds: int) -> str:
+        load, text = self.base.target_load, SyntaxPrinter(self.base.sources).text
+        time, rate = text(duration(milliseconds)), f" at {text(load.rate)}" if load.rate else ""
+        if not load.workloads:
+            return f"wait {time}"
+        return f"run {', '.join(map(text, load.workloads))} for {time}{rate}"
 
 
-def _outages(model: FaultModel, kind: str) -> Iterator[Schedule]:
-    if kind not in model.usable_kinds or not model.max_down:
-        return
-    size = len(model.nodes)
-    if size > 1 and kind in model.tolerated.cluster_wide and model.max_down >= size:
-        yield (_fault(kind, n.AllOf(GENERATED, name(model.cluster)), 0, _DOWNTIME, size),)
-        return
-    for node in model.nodes[:_MAX_NODES]:
-        yield (_fault(kind, name(node), 0 if size == 1 else _REPLICA_LEAD, _DOWNTIME),)
-
-
-def _restarts_without_dependencies(models: Sequence[FaultModel]) -> Iterator[Iterator[Schedule]]:
-    """Yield the episodes of each service. A service precedes those that it depends on."""
-    by_name = {model.cluster: model for model in models}
-
-    def depth(model: FaultModel, path: frozenset[str] = frozenset()) -> int:
-        below = (by_name[e] for e in model.dependencies if e in by_name and e not in path)
-        return 1 + max((depth(each, path | {model.cluster}) for each in below), default=0)
-
-    def episodes(model: FaultModel) -> Iterator[Schedule]:
-        kind = _first_usable(model, "crash", "restart")
-        for other in (by_name[each] for each in model.dependencies if each in by_name):
-            if kind and (outage := _unreachable(model, other)):
-                yield outage, _fault(kind, name(model.nodes[0]), _DOWNTIME, _DOWNTIME)
-
-    return map(episodes, sorted(models, key=depth, reverse=True))
-
-
-def _unreachable(client: FaultModel, server: FaultModel) -> ScheduledFault | None:
-    """Take a dependency down, or cut it off if it need not survive that."""
-    if len(server.nodes) == 1 and (kind := _first_usable(server, "crash", "restart")):
-        return _fault(kind, name(server.nodes[0]), 0, _DEPENDENCY_DOWNTIME)
-    if "partition" in client.usable_kinds & server.usable_kinds:
-        sides = name(client.cluster), name(server.cluster)
-        return ScheduledFault(0, _DEPENDENCY_DOWNTIME, (n.Fault(GENERATED, "partition", sides),))
-    return None
-
-
-def _first_usable(model: FaultModel, *kinds: str) -> str:
-    return next((kind for kind in kinds if kind in model.usable_kinds and model.max_down), "")
-
-
-def _fault(kind: str, target: n.Expr, at: int, length: int, nodes: int = 1) -> ScheduledFault:
-    return ScheduledFault(at, length, (n.Fault(GENERATED, kind, (target,)),), nodes_down=nodes)
-
-
-def _packed(episodes: Iterable[Schedule]) -> Iterator[Schedule]:
-    """Put episodes one after another, because starting a cluster takes longer than one of them."""
-    schedule: Schedule = ()
-    at = _LEAD
-    for episode in episodes:
-        length = expected_end(episode)
-        if schedule and at + length > _MAX_LENGTH:
-            yield schedule
-            schedule, at = (), _LEAD
-        schedule += tuple(replace(each, at=at + each.at) for each in episode)
-        at += length + _GAP
-    if schedule:
-        yield schedule
+def _ready(model: FaultModel) -> str:
+    return f"eventually within {model.recovery_seconds:g}s ready({model.cluster})"

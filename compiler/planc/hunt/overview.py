@@ -8,8 +8,7 @@ from dataclasses import replace
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.check_selection import GUESS
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc.hunt.unclaimed_faults import DESCRIPTIONS
-from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS
+from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, INCIDENT_KINDS
 
 
 def overview_lines(
@@ -26,28 +25,29 @@ def overview_lines(
     for location, reason in unused.items():
         yield f"{location}: not used: {reason}"
     yield "every run also checks that it ends, and that no node exits unless it is `mortal`"
-    models = (
-        replace(model, unclaimed=model.unclaimed.difference(unsupported))
+    models = tuple(
+        replace(
+            model,
+            unclaimed=(model.unclaimed | model.unclaimed_in_incidents).difference(unsupported),
+        )
         for base in bases
         for model in base.fault_models
     )
     yield from dict.fromkeys(map(_describe_faults, models))
+    if extras := _names({kind for each in models for kind in each.unclaimed}):
+        yield f"also, although no plan claims to tolerate them: {', '.join(extras)}"
     notes = [note for base in bases for note in base.notes]
     if any(not note.is_checked or note.reason == GUESS for note in notes):
         yield "to choose the checks, write `invariant` before each that must hold under any fault"
 
 
 def _describe_faults(model: FaultModel) -> str:
-    kinds = model.tolerated.kinds & GENERATED_KINDS
+    kinds = model.tolerated.kinds & (GENERATED_KINDS | INCIDENT_KINDS)
     names = ["delays", *_names(kinds - DELAY_KINDS)] if kinds >= DELAY_KINDS else _names(kinds)
     text = f"faults for {model.cluster}: {', '.join(names) or 'none'}"
     if kinds.intersection(DOWN_KINDS):
         text += f", with {min(model.max_down, len(model.nodes))} down"
-    text += f" ({model.origin})"
-    if model.unclaimed:
-        extras = ", ".join(DESCRIPTIONS[kind] for kind in sorted(model.unclaimed))
-        text += f"; also {extras}, which no plan claims to tolerate"
-    return text
+    return f"{text} ({model.origin})"
 
 
 def _names(kinds: Iterable[str]) -> list[str]:

@@ -9,6 +9,7 @@ from itertools import pairwise
 from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
+from planc.hunt.opening import hurried
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import PlanFile, Trial
@@ -23,6 +24,7 @@ FINDING_TITLE_PREFIX = "Found by a hunt: "
 """Identifies saved findings, including those of earlier versions."""
 _ITERATIONS = 1000
 """A run that explores failure points decides itself when its loop ends."""
+_OPENING_TIMEOUT = "25min"
 _UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
@@ -33,6 +35,7 @@ def print_plan(
     title: str = "",
     *,
     catches: bool = True,
+    is_pinned: bool = True,
 ) -> str:
     """Return the formatted plan, with `comments` as its first lines.
 
@@ -42,12 +45,6 @@ def print_plan(
     printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
     text = "\n".join(printer.lines(comments, allowed_rules, title))
     return format_source(_without_unused_libraries(text, trial.base.uses))
-
-
-def fault_keywords(trial: Trial) -> list[str]:
-    """Return the first word of each scheduled fault, without duplicates."""
-    printer = SyntaxPrinter(trial.base.sources)
-    return list(dict.fromkeys(printer.text(e.statements[0]).split()[0] for e in trial.schedule))
 
 
 def repeated_loads(plan: PlanFile) -> list[n.RepeatTimes]:
@@ -64,13 +61,17 @@ class _PlanPrinter:
         self._syntax = SyntaxPrinter(trial.base.sources)
 
     def lines(
-        self, comments: Sequence[str], allowed_rules: Sequence[tuple[str, str]], title: str
+        self,
+        comments: Sequence[str],
+        allowed_rules: Sequence[tuple[str, str]],
+        title: str,
+        is_pinned: bool,
     ) -> Iterator[str]:
         trial, base, text = self._trial, self._trial.base, self._syntax.text
         covers = [base.covers] if base.covers and not title else []
         title = (title or base.title).translate(_UNSAFE_IN_TITLE)
         fixed = [*base.settings, *trial.invariants]
-        fixed += (each for fault in trial.schedule for each in fault.statements)
+        fixed += (e for one in (*trial.earlier, trial) for f in one.schedule for e in f.statements)
         steps = _without_unused(base.steps, fixed)
         declarations = _without_unused(base.declarations, [*fixed, *steps])
 
@@ -86,7 +87,9 @@ class _PlanPrinter:
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
         body += [f"tags {SERVES_AGAIN}"] if trial.must_serve else []
-        body += [*map(text, base.settings), f"seed {trial.seed}", f"simulator {trial.simulator}"]
+        body += [*map(text, base.settings)]
+        body += [f"seed {trial.seed}", f"simulator {trial.simulator}"] if is_pinned else []
+        body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]
         body += map(text, trial.script.at_start) if trial.script and trial.schedule else ()
@@ -99,6 +102,7 @@ class _PlanPrinter:
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
             body += self._step(step)
         body += ["}"] if loop_start else []
+        body += ["heal"] if trial.reports_rounds else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
 
@@ -106,8 +110,23 @@ class _PlanPrinter:
         for each in self._trial.earlier:
             # The block keeps the variables of each round apart.
             yield "repeat 1 times {"
-            yield from self._load(each.base.target_load, each.load_duration, each.schedule)
-            yield from (*(line for step in checks for line in self._step(step)), "}", "")
+            yield from self._round(each)
+            yield from (*(line for step in checks for line in self._step(step)), "}")
+            yield "heal" if self._trial.reports_rounds else ""
+
+    def _round(self, trial: Trial) -> Iterator[str]:
+        load, episode = trial.base.target_load, trial.episode
+        if episode is None or trial.schedule == trial.operator_actions:
+            yield from self._load(load, trial.load_duration, trial.schedule)
+            return
+        if self._trial.earlier and trial is not self._trial.earlier[0]:
+            trial = hurried(trial)
+        load = replace(load, workloads=()) if episode.incident.is_idle else load
+        faults = self._load(load, trial.load_duration, trial.schedule)
+        lines = (*episode.before, *faults, *episode.after)
+        yield from (
+            (f"repeat {episode.repeats} times {{", *lines, "}") if episode.repeats > 1 else lines
+        )
 
     def _step(self, step: Step) -> Iterator[str]:
         if not isinstance(step, Load):
@@ -119,7 +138,7 @@ class _PlanPrinter:
             yield from (f"{line} {{", *during, "}") if during else (line,)
             yield from (*map(text, script.after_load), "")
         elif step is self._trial.base.target_load:
-            yield from self._load(step, self._trial.load_duration, self._trial.schedule)
+            yield from self._round(self._trial)
             yield ""
         else:
             yield from self._load(step, step.seconds and int(step.seconds * 1000), ())

@@ -1,4 +1,4 @@
-"""The order of a hunt's schedules: the opening, then claimed faults, then unclaimed ones."""
+"""The order of a hunt's random schedules: claimed faults, then unclaimed ones."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Container, Sequence
 from random import Random
 
 from planc.hunt.base_scenario import BaseScenario
-from planc.hunt.opening import opening
+from planc.hunt.opening import distinct_loads
 from planc.hunt.shared_clusters import MAX_ROUNDS, can_share, with_rounds
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import Trial
@@ -31,20 +31,17 @@ class ScheduleOrder:
         self._generator = generator
         self._seed = seed
         self._budget = budget
-        self._opening = opening(bases, generator.unsupported)
-        self.opening_length = len(self._opening)
-        self._turns = _turns(bases, [each.base for each in self._opening], Random(seed))
+        self._turns = _turns(bases, distinct_loads(bases), Random(seed))
         self._generated: Counter[str] = Counter()
         """The number of schedules of each stage."""
-        self._unclaimed_openings = 0
 
     @property
     def generated(self) -> int:
         return self._generated.total()
 
-    @property
-    def is_in_opening(self) -> bool:
-        return bool(self._opening) and not self._generator.is_plain
+    def count_opening(self, clusters: int) -> None:
+        """Count each cluster of the opening as one schedule."""
+        self._generated["opening"] += clusters
 
     def next_trial(self, excluded: Container[str]) -> Trial | None:
         """Return the next trial of a base scenario whose location is not excluded."""
@@ -52,16 +49,9 @@ class ScheduleOrder:
         bases = [each for each in self._turns if each.location not in excluded]
         if not bases or not budget.allows_schedule(self.generated):
             return None
-        while self.is_in_opening:
-            fixed = self._opening.pop(0)
-            kinds = {getattr(each.statements[0], "kind", "") for each in fixed.schedule}
-            if fixed.base.location not in excluded and kinds.isdisjoint(generator.unsupported):
-                self._unclaimed_openings += bool(fixed.extra_kind)
-                number = self._count("opening")
-                return generator.opening_trial(fixed, Random(f"{self._seed}/opening/{number}"))
         if not budget.deterministic:
             generator.window_limit = budget.remaining() * _WINDOW_SHARE * 1000
-        is_late = budget.is_in_last_stage(self.generated - self._unclaimed_openings)
+        is_late = budget.is_in_last_stage(self.generated)
         extras = [
             (base, kind)
             for base in (bases if is_late else ())
@@ -89,8 +79,9 @@ class ScheduleOrder:
         count = min(MAX_ROUNDS, budget.remaining() * _SHARED_SHARE / turns / seconds)
 
         def draw() -> Trial | None:
-            claimed = self.generated - self._unclaimed_openings
-            if budget.is_in_last_stage(claimed) or not budget.allows_schedule(self.generated):
+            if budget.is_in_last_stage(self.generated) or not budget.allows_schedule(
+                self.generated
+            ):
                 return None
             random = Random(f"{self._seed}/shared/{self.generated}")
             other = self._generator.generate(first.base, random)

@@ -17,6 +17,8 @@ from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import REPLAY_FILE, Finding, FindingStore
+from planc.hunt.opening_matrix import Cell
+from planc.hunt.opening_stage import OpeningStage
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.points.coverage import HUNT_ENDED
 from planc.hunt.points.stage import PointsStage
@@ -44,9 +46,13 @@ from planc_vocabulary.result_kinds import ResultKind
 
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
+_IDLE_POLL = 0.1
+_USUAL_WINDOW = 6.0
+"""The seconds by which a random schedule exceeds a cluster's first and last episode."""
 
 
 class Stage(Enum):
+    OPENING = auto()
     SCHEDULES = auto()
     POINTS = auto()
 
@@ -62,7 +68,7 @@ class Search:
         ranges: Sequence[ParameterRange] = (),
         budget: Budget | None = None,
         unresolved: UnresolvedSchedules | None = None,
-        stages: Collection[Stage] = (Stage.SCHEDULES,),
+        stages: Collection[Stage] = (Stage.OPENING, Stage.SCHEDULES),
     ) -> None:
         deterministic = executor.backend == "sim"
         self.budget = budget or Budget(deterministic=deterministic)
@@ -78,16 +84,19 @@ class Search:
         confirmer = Confirmer(self._replay, store, deterministic, self._has_time)
         self._triage = Triage(confirmer, self.stats, self._unresolved)
         self._order = ScheduleOrder(bases, self.generator, seed, self.budget)
+        opened = bases if Stage.OPENING in stages else ()
+        self._opening = OpeningStage(opened, self.generator, seed, is_real=not deterministic)
+        self.stats.opening = self._opening.matrix
         self.stats.only_points = Stage.SCHEDULES not in stages
         subjects = subjects_of(bases, lacking) if Stage.POINTS in stages else []
         points = PointsStage(subjects, self._run_at_points, seed, planted_bug, self._unresolved)
         self.stats.points = points.coverage
         if obstacle := why_without_steps(executor.backend):
             points.give_up(obstacle)
-        elif self.budget.schedules and self.budget.schedules <= self._order.opening_length:
+        elif self.budget.schedules and self.budget.schedules <= self._opening.clusters_needed:
             points.give_up(HUNT_ENDED)
         order = None if self.stats.only_points else self._order
-        self._turns = PointsTurns(points, order, self.budget)
+        self._turns = PointsTurns(points, order, self.budget, self._opening)
         self._executor = executor
         self._is_satisfied = False
         self._lock = threading.Lock()
@@ -111,20 +120,24 @@ class Search:
                 on_finding(finding)
             self._is_satisfied |= first_only and bool(self.stats.known_findings)
 
-        def work() -> None:
+        def work(number: int) -> None:
+            # The long incidents mostly wait, so half of the workers leave them for later.
+            stages = [self._explore_points, self._run_long_incident][:: -1 if number % 2 else 1]
             has_run = True
             while has_run:
-                has_run = self._explore_points() or self._run_schedule()
+                while self._run_episodes(lambda cell: not cell.episode.is_late):
+                    if first_only:
+                        examine()
+                examine()
+                has_run = any(each() for each in (*stages, self._run_schedule))
                 examine()
                 for trial, result in self._turns.release(is_ending=not has_run):
-                    if self._is_satisfied:
-                        self._unresolved.add("failed", trial, result.violations[0].text)
-                    else:
+                    if not self._is_satisfied:
                         self._triage.submit(trial, result)
                         examine()
 
         with ThreadPoolExecutor(workers, "worker") as pool:
-            pending = {pool.submit(work) for _ in range(workers)}
+            pending = {pool.submit(work, number) for number in range(workers)}
             try:
                 while pending:
                     on_tick(self.stats)
@@ -145,7 +158,67 @@ class Search:
             self._triage.submit(*failure, is_schedule=False)
         return has_run
 
+    def _may_start(self) -> bool:
+        is_spent = self._order.generated == self.budget.schedules
+        return not (self._executor.stops or is_spent) and self._has_time(0.0)
+
+    def _run_long_incident(self) -> bool:
+        def fits(cell: Cell) -> bool:
+            pace = self.stats.opening.pace if self.budget.deterministic else 1.0
+            return self._has_time(cell.planned_seconds * pace + self.budget.slowest)
+
+        is_due = not self._opening.clusters_needed
+        return (
+            is_due
+            and not self.budget.is_in_last_stage(self._order.generated)
+            and self._run_episodes(fits)
+        )
+
+    def _run_episodes(self, is_wanted: Callable[[Cell], bool]) -> bool:
+        with self._generator_lock:
+            if not self._may_start() or (taken := self._opening.take(is_wanted)) is None:
+                return False
+            self._order.count_opening(1)
+        batch, trial = taken
+        try:
+            result = self._run(self._triage.without_invalid_checks(trial), None)
+        except InvalidTrialError as error:
+            result = TrialResult("error", reason=str(error))
+        with self._generator_lock:
+            if (reached := self._opening.finish(batch, result)) is None:
+                self._order.count_opening(-1)
+                if result.verdict == "skipped":
+                    self._give_up_on(result.unsupported_fault, result.reason)
+        if reached is None:
+            self._record(trial, result, RunPurpose.REPLAY)
+        elif result.verdict != NOT_STARTED and (result.violations or not self._is_satisfied):
+            if result.verdict == "passed" and not (
+                self.budget.deterministic or self.budget.slowest
+            ):
+                shared = result.rounds[-2].end - result.rounds[0].end if result.rounds[1:] else 0
+                self.budget.record(max(result.seconds - shared, 0) + _USUAL_WINDOW)
+            self._triage.submit(reached, self._account_for(reached, result))
+        return True
+
+    def _give_up_on(self, kind: str, reason: str) -> None:
+        self.stats.unsupported.setdefault(kind, reason)
+        self.generator.unsupported.add(kind)
+
+    def _account_for(self, trial: Trial, result: TrialResult) -> TrialResult:
+        """Count a schedule, and keep it with its logs unless it has passed."""
+        self._record(trial, result, RunPurpose.SCHEDULE)
+        self._track_errors(trial.base, result)
+        if result.verdict == "passed":
+            return result
+        return replace(
+            result, kept=self._unresolved.add(result.verdict, trial, result.reason, result.folder)
+        )
+
     def _run_schedule(self) -> bool:
+        if self._opening.clusters_needed:
+            # Shrinking a random schedule would keep the opening from its clusters.
+            time.sleep(_IDLE_POLL)
+            return self._may_start() or (self._opening.is_running and self._has_time(0.0))
         attempt = None if self.stats.only_points else self.run_next_trial()
         if attempt is not None and not self._turns.hold(attempt):
             self._triage.submit(*attempt)
@@ -178,8 +251,7 @@ class Search:
             return None
         if result.verdict == "skipped" and (kind := _unsupported_kind(trial, result)):
             with self._generator_lock:
-                self.stats.unsupported.setdefault(kind, result.reason)
-                self.generator.unsupported.add(kind)
+                self._give_up_on(kind, result.reason)
             self._record(trial, result, RunPurpose.CALIBRATION)
             return trial, result
         if result.violations:
@@ -187,13 +259,9 @@ class Search:
         earlier = "passed" if result.violations else result.verdict
         for _ in trial.earlier:
             self._record(trial, TrialResult(earlier, reason=result.reason), RunPurpose.SCHEDULE)
-        self._record(trial, result, RunPurpose.SCHEDULE)
-        self._track_errors(trial.base, result)
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
             self.budget.record(result.seconds / (1 + len(trial.earlier)))
-        if result.verdict != "passed" and not result.violations:
-            self._unresolved.add(result.verdict, trial, result.reason, result.folder)
-        return trial, result
+        return trial, self._account_for(trial, result)
 
     def investigate(self, trial: Trial, result: TrialResult) -> Finding | None:
         """Examine a failed trial, and return the first new finding that it leads to."""
@@ -251,7 +319,7 @@ class Search:
             nonlocal is_silent, has_begun, started
             if seconds == WAITING:
                 started = time.monotonic()
-                is_schedule = finding is None and not trial.is_at_points
+                is_schedule = finding is None and not (trial.is_at_points or trial.episode)
                 return not self._has_time(self.budget.slowest if is_schedule else 0.0)
             if seconds and not has_begun:
                 # The first run waits for the fork server, which no later run has to do.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from planc.hunt.base_scenario import Load
+from planc.hunt.base_scenario import BaseScenario, Load
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult
 from planc.syntax import nodes as n
@@ -21,12 +21,19 @@ MAX_ROUNDS = 6
 
 def can_share(trial: Trial) -> bool:
     """Return whether a trial leaves its cluster as it found it, except for the data."""
-    base = trial.base
-    later = base.steps[base.target_index + 1 :]
-    if base.upgrades or base.load_checks or base.is_counted or trial.extra_kind:
+    has_own = any(each.from_scenario for each in trial.schedule)
+    return is_repeatable(trial.base) and not (trial.extra_kind or has_own)
+
+
+def is_repeatable(base: BaseScenario) -> bool:
+    """Return whether a scenario's load and checks mean the same when they run again."""
+    has_actions = any(each.is_operator_action for each in base.own_schedule)
+    if base.upgrades or base.load_checks or base.is_counted or has_actions:
         return False
-    changes = (isinstance(e, Load) or any(isinstance(p, n.Fault) for p in walk(e)) for e in later)
-    return not any(changes) and not any(each.from_scenario for each in trial.schedule)
+    later = base.steps[base.target_index + 1 :]
+    return not any(
+        isinstance(e, Load) or any(isinstance(p, n.Fault) for p in walk(e)) for e in later
+    )
 
 
 def with_rounds(first: Trial, count: int, draw: Callable[[], Trial | None]) -> Trial:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc.hunt.finding_store import Finding
+from planc.hunt.opening_matrix import Matrix
 from planc.hunt.points.coverage import PointCoverage
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.trial_result import TrialResult, TrialViolation
@@ -59,6 +60,7 @@ class HuntStats:
     """The states that earlier hunts have covered."""
     new_state_times: deque[float] = field(default_factory=lambda: deque(maxlen=10_000))
     """The monotonic time at which each new state was first observed."""
+    opening: Matrix = field(default_factory=Matrix)
     points: list[PointCoverage] = field(default_factory=list)
     only_points: bool = False
     """Whether the points stage is the whole hunt."""

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
 from planc.syntax import nodes as n
+from planc.vocabulary.incidents import Incident
 from planc_runtime.results.failure_points import Exploration
 from planc_vocabulary.simulator_versions import CURRENT
 
@@ -20,6 +21,19 @@ class FaultScript(NamedTuple):
     at_start: tuple[n.Node, ...] = ()
     during_load: tuple[n.Node, ...] = ()
     after_load: tuple[n.Node, ...] = ()
+
+
+@dataclass(frozen=True)
+class Episode:
+    """An incident at one cluster. The lines surround the load that has the trial's schedule."""
+
+    incident: Incident
+    victim: str
+    before: tuple[str, ...] = ()
+    after: tuple[str, ...] = ()
+    repeats: int = 1
+    is_late: bool = False
+    """Whether it follows the opening."""
 
 
 @dataclass(frozen=True)
@@ -50,6 +64,9 @@ class Trial:
     """The same trial with other triggers for the same place."""
     exploration: Exploration | None = field(default=None, compare=False)
     """If it is set, the last two loads and the checks are repeated once for each failure point."""
+    episode: Episode | None = None
+    reports_rounds: bool = field(default=False, compare=False)
+    """Whether each episode ends with a `heal`, at which the run records its recovery."""
 
     @property
     def is_at_points(self) -> bool:

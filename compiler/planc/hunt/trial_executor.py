@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import Protocol
 
@@ -19,6 +20,7 @@ from planc.emit.module_renderer import emit
 from planc.hunt.admission import Admission
 from planc.hunt.finding_store import Finding
 from planc.hunt.host_load import HostLoad
+from planc.hunt.opening_rounds import round_ends
 from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
@@ -113,7 +115,12 @@ class LocalTrialExecutor:
         request = self._prepare(plan, folder, trial.planted_bug)
         if trial.exploration is not None:
             return self._explore(trial, plan, request, folder / "points.json", cancel)
-        if trial.earlier:
+        if trial.episode is not None and (trial.earlier or self.backend != "sim"):
+            last_round = [0, *round_ends(plan)[:-1]][-1]
+            request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
+        elif trial.reports_rounds:
+            request = replace(request, quick_until=0)
+        elif trial.earlier:
             last_round = repeated_loads(plan)[-1].span.end_line if finding is None else None
             request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
         elif trial.script is not None:
@@ -188,12 +195,21 @@ class LocalTrialExecutor:
             admission.sample()
             return cancel(seconds)
 
+        attempts, episode = count(), trial.episode
+
+        def start() -> TrialResult:
+            # A repetition must not replace the logs of a violation that it does not reproduce.
+            is_first = not next(attempts) or request.render_reports
+            reports = request.reports if is_first else request.reports.with_name("again")
+            return self._execute(trial, plan, replace(request, reports=reports), is_replay, on_tick)
+
         return admission.run(
-            partial(self._execute, trial, plan, request, is_replay, on_tick),
+            start,
             lambda: self.stops > is_replay or cancel(WAITING),
             # A trigger does not depend on timing, and a loop of trials may take minutes to end.
-            alone=is_replay and trial.script is None,
-            may_repeat=trial.exploration is None,
+            alone=is_replay and trial.script is None and episode is None,
+            may_repeat=trial.exploration is None and episode is None,
+            is_urgent=episode is not None and trial.reports_rounds and not episode.is_late,
             trusts_pass=trial.script is not None,
         )
 

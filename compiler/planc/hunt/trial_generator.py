@@ -26,9 +26,9 @@ from planc.hunt.fault_schedule_strategies import (
     applicable_strategies,
     generate_schedule,
 )
-from planc.hunt.opening import OpeningSchedule
 from planc.hunt.parameter_variation import NODES, ParameterRange, resize_cluster, scale_workloads
 from planc.hunt.random_schedules import random_schedule
+from planc.hunt.shared_clusters import is_repeatable
 from planc.hunt.stack_schedules import stack_schedule
 from planc.hunt.syntax_node_helpers import GENERATED, call, name
 from planc.hunt.trial import Trial
@@ -86,11 +86,17 @@ class TrialGenerator:
                 break
         return replace(trial, extra_kind=extra_kind)
 
-    def opening_trial(self, fixed: OpeningSchedule, random: Random) -> Trial:
-        """Return a schedule of the opening on the scenario's own cluster and load."""
+    def opening_trial(self, fixed: Trial, random: Random) -> Trial:
+        """Complete an episode with a seed and with the scenario's own actions."""
         base = replace(fixed.base, variants=())
         trial = self._with_schedule(base, _after_operator(base, fixed.schedule, 1000), random)
-        return replace(trial, extra_kind=fixed.extra_kind)
+        length = fixed.load_duration if is_repeatable(base) else trial.load_duration
+        if length and base.load_checks:
+            # A measure must not consist of little else than the outage.
+            length = max(2 * length, round((base.target_load.seconds or 0) * 1000))
+        return replace(
+            trial, load_duration=length, extra_kind=fixed.extra_kind, episode=fixed.episode
+        )
 
     def _models(self, extra_kind: str, alone: bool, base: BaseScenario) -> list[FaultModel]:
         """Return the fault models for generation. Those of the trial remain the claimed ones."""

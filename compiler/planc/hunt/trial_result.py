@@ -11,6 +11,7 @@ from pathlib import Path, PurePosixPath
 
 from planc.hunt.failover_measurement import Failover, measure_failover
 from planc.hunt.fault_model import DOWN_KINDS
+from planc.hunt.opening_rounds import Round, read_rounds, undecided_in_rounds
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.trial import PlanFile, Trial
@@ -110,6 +111,10 @@ class TrialResult:
     """The run's logs and history. The next run of the same worker replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
     """What a run that explores failure points has added to those of its trial."""
+    kept: Path | None = field(default=None, compare=False)
+    """A copy of `folder` that outlasts the hunt."""
+    rounds: tuple[Round, ...] = ()
+    """The episodes that have run to their end."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -131,8 +136,10 @@ def read_trial_result(
     # After an error of the backend, the nodes' behaviour is not representative.
     violations = _violations(trial, summary, plan) if verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]
+    has_excuse = bool(summary.reasons or undecided)
+    undecided = undecided_in_rounds(summary) if trial.reports_rounds else undecided
     doubts = [each for each in summary.reasons if not _is_harmless(each, plan)]
-    only_idle_faults = bool(summary.reasons) and not doubts and not undecided
+    only_idle_faults = has_excuse and not doubts and not undecided
     if violations:
         verdict = "failed"
     elif verdict == "failed":
@@ -163,6 +170,7 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
+        rounds=read_rounds(plan, summary, events),
         rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
         fault_count=len(summary.faults),
         doubts=(
@@ -184,12 +192,17 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
             for each in summary.reasons
             if each.kind is ResultKind.RUNAWAY
         )
-        if violations:
-            timeline = _timeline(summary, list(read_events(path.parent)))
-            excess = _excess_down(trial, summary.faults)
-            count = len(summary.faults)
+        events = list(read_events(path.parent))
+        rounds = read_rounds(plan, summary, events)
+        if violations or rounds:
             return TrialResult(
-                "failed", violations, timeline=timeline, excess_down=excess, fault_count=count
+                "failed" if violations else "interrupted",
+                violations,
+                timeline=_timeline(summary, events),
+                excess_down=_excess_down(trial, summary.faults),
+                fault_count=len(summary.faults),
+                folder=path.parent,
+                rounds=rounds,
             )
     return TrialResult("interrupted")
 

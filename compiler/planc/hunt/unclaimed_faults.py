@@ -20,6 +20,10 @@ DESCRIPTIONS = {
     "lose_unsynced": "a power cut",
     "fill_disk": "a full disk",
     "fail_fsync": "a failed sync",
+    "cut_silently": "a connection that dies silently",
+    "cut_mid_reply": "a reply that is cut short",
+    "hang_up": "a caller that hangs up",
+    "crash_child": "the death of a child process",
 }
 _MILDER = {"lose_unsynced": ("crash", "restart"), "crash": ("restart",)}
 

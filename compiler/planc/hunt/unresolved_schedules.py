@@ -1,4 +1,4 @@
-"""Store for the schedules of `planc hunt` that neither passed nor became a finding."""
+"""Store for the schedules of `planc hunt` that did not pass."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ class UnresolvedSchedules:
         if folder is not None:
             shutil.rmtree(folder, ignore_errors=True)
 
-    def add(self, outcome: str, trial: Trial, reason: str, run: Path | None = None) -> None:
-        """Save a schedule, with the logs and the history from the folder of its run."""
+    def add(self, outcome: str, trial: Trial, reason: str, run: Path | None = None) -> Path | None:
+        """Save a schedule with the logs and the history of its run, and return their new folder."""
         with self._lock:
             self.counts[outcome] += 1
             number = self.counts[outcome]
         if self.folder is None or number > _MAX_PER_OUTCOME:
-            return
+            return None
         plant = f" with --plant {trial.planted_bug}" if trial.planted_bug else ""
         comments = [
             *textwrap.wrap(f"{outcome}: {reason}", _COMMENT_WIDTH, max_lines=20),
@@ -42,8 +42,10 @@ class UnresolvedSchedules:
         self.folder.mkdir(parents=True, exist_ok=True)
         text = print_plan(trial, comments, catches=False)
         write_atomically(self.folder / f"{outcome}_{number}.plan", text)
-        if run is not None and run.is_dir():
-            _copy_evidence(run, self.folder / f"{outcome}_{number}")
+        if run is None or not run.is_dir():
+            return None
+        _copy_evidence(run, kept := self.folder / f"{outcome}_{number}")
+        return kept
 
 
 def _copy_evidence(run: Path, target: Path) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from planc.vocabulary.backends import BACKENDS
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.hunt_faults import GENERATED_KINDS
+from planc_vocabulary.hunt_faults import GENERATED_KINDS, INCIDENT_KINDS
 from planc_vocabulary.io_steps import AT_STEP
 
 
@@ -14,7 +14,7 @@ def unsupported_kinds(name: str) -> dict[str, str]:
         return {}
     return {
         kind: f"the backend `{name}` lacks it: {backend.modes[0].support[needed].means}"
-        for kind in sorted(GENERATED_KINDS)
+        for kind in sorted(GENERATED_KINDS | INCIDENT_KINDS)
         if (needed := FAULTS[kind].capability) not in backend.capabilities
     }
 

@@ -403,9 +403,9 @@ def assemble(
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
         interpreter_of = partial(TrialLoop, probe, recovery, cross_service_checks())
     elif config.options.quick_until is not None:
-        from planc_runtime.engine.points.quick_checks import QuickChecks
+        from planc_runtime.engine.points.round_checks import RoundChecks
 
-        interpreter_of = partial(QuickChecks, cross_service_checks())
+        interpreter_of = partial(RoundChecks, recovery, cross_service_checks())
     interpreter = interpreter_of(
         config,
         context,

@@ -53,6 +53,14 @@ class WorkloadEvent(Event):
     """"start" or "end"."""
 
 
+@dataclass(frozen=True, slots=True)
+class RoundEvent(Event):
+    """The end of a round of faults and checks in the opening of a hunt."""
+
+    recovery: float
+    """The seconds from its last heal until the system worked again."""
+
+
 def read_events(folder: Path) -> Iterator[Event]:
     """Yield a scenario's events in order, and nothing if its log is missing or of a later version.
 
@@ -101,5 +109,7 @@ def _parse(line: str) -> Event:
             )
         case "workload":
             return WorkloadEvent(kind, t, get("name", ""), get("phase", ""))
+        case "round":
+            return RoundEvent(kind, t, float(values["recovery"]))
         case _:
             return Event(kind, t)

@@ -5,13 +5,14 @@ from __future__ import annotations
 import threading
 import time
 
+from planc.hunt.opening_stage import OpeningStage
 from planc.hunt.points.stage import Failure, PointsStage
 from planc.hunt.points.subjects import Subject
 from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.time_budget import Budget
 
 _OPENING_SHARE = 0.12
-"""After this share of `--for`, the rest of the opening waits for the points."""
+"""After this share of `--for`, idle workers start the points beside the opening."""
 _SHARE, _SHARE_ALONE = 0.5, 0.85
 """The share of the remaining time in which trials start. The rest is for checks and findings."""
 
@@ -21,10 +22,13 @@ class PointsTurns:
     find more in their time there.
     """
 
-    def __init__(self, stage: PointsStage, order: ScheduleOrder | None, budget: Budget) -> None:
+    def __init__(
+        self, stage: PointsStage, order: ScheduleOrder | None, budget: Budget, opening: OpeningStage
+    ) -> None:
         """Without an `order` of schedules, the stage is the whole hunt."""
         self._stage = stage
         self._order = order
+        self._opening = opening
         self._budget = budget
         self._deadlines: dict[bool, float] = {}
         self._held: list[Failure] = []
@@ -77,4 +81,4 @@ class PointsTurns:
             return budget.is_in_last_stage(order.generated)
         elapsed = time.monotonic() - budget.started
         is_overdue = budget.seconds is not None and elapsed > _OPENING_SHARE * budget.seconds
-        return not order.is_in_opening or (is_overdue and order.generated > 0)
+        return is_overdue or not self._opening.clusters_needed

@@ -27,11 +27,14 @@ class QuickChecks(Interpreter):
     def __init__(self, cross_service_checks: CrossServiceChecks, *parts: Any) -> None:
         super().__init__(*parts)
         self._cross_service_checks = cross_service_checks
+        self._waited_until = 0.0
+        """The time until which a check last had to wait."""
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
         location = caller_location()
         line = self._config.line(location)
-        if not isinstance(expectation, Appears | Agrees) or not self._is_quick_at(line):
+        is_quick = self._is_quick_at(line) or self._cannot_fail_later(expectation)
+        if not isinstance(expectation, Appears | Agrees) or not is_quick:
             return await self._steps.expect(location, expectation, window)
         now, pause, checks = self._context.now, _FIRST_PAUSE, self._cross_service_checks
         since = now()
@@ -39,10 +42,13 @@ class QuickChecks(Interpreter):
         while True:
             verdict = await checks.check_now(expectation)
             if verdict.result is Result.PASSED:
-                return None
+                if self._is_quick_at(line):
+                    return None
+                break
             if now() >= deadline or self._is_hopeless(line, verdict):
                 break
             await asyncio.sleep(min(pause, deadline - now()))
+            self._waited_until = now()
             pause = min(2 * pause, _LONGEST_PAUSE)
         verdict = self._at_bound(verdict, since)
         return self._recorder.record_expectation(
@@ -54,6 +60,10 @@ class QuickChecks(Interpreter):
 
     def _is_quick_at(self, line: PlanLine) -> bool:
         return line.number < (self._config.options.quick_until or 0)
+
+    def _cannot_fail_later(self, expectation: Any) -> bool:
+        is_round = self._config.options.quick_until is not None and isinstance(expectation, Appears)
+        return is_round and not (expectation.at_most_once or expectation.nothing_else)
 
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         """Return whether more time cannot make a check pass."""

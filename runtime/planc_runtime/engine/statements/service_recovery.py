@@ -67,7 +67,7 @@ class ServiceRecovery:
         if not self._applies():
             return None
         records, now = [each.record for each in self.faults.all], self.phases.now
-        healed = max(each.start if each.end is None else each.end for each in records)
+        healed = self._healed_at()
         is_proof_needed = only_proven or not self.faults.at_steps()
         proven = max(each.start for each in records) if is_proof_needed else None
         if not (self._broken(healed, proven) or self._failing_queries(proven)):
@@ -85,6 +85,20 @@ class ServiceRecovery:
                 return self._fail(f"{now() - healed:.0f} s after the last fault, {error}")
             await asyncio.sleep(_PAUSE)
         return None
+
+    def seconds_taken(self, waited_until: float) -> float:
+        """Return the time from the last heal until requests stopped failing and the checks held."""
+        healed = self._healed_at()
+        later = [o for o in self.oplog.history if o.workload and o.invoked >= healed]
+        last_error = max((o.invoked for o in later if o.reply_class in _BROKEN), default=None)
+        if last_error is None:
+            return max(0.0, waited_until - healed)
+        served = (o.completed for o in later if o.invoked > last_error and o.completed)
+        return max(min(served, default=last_error), waited_until) - healed
+
+    def _healed_at(self) -> float:
+        records = (each.record for each in self.faults.all)
+        return max((each.start if each.end is None else each.end for each in records), default=0.0)
 
     def _applies(self) -> bool:
         declaration, nodes = self.config.declaration, self.topology.nodes()

@@ -1,0 +1,73 @@
+"""The title of a finding, which states the promise that it tests."""
+
+from __future__ import annotations
+
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.hunt.trial import Trial
+from planc.hunt.trial_result import TrialViolation
+from planc.hunt.unclaimed_faults import DESCRIPTIONS
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
+from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
+
+_FAULTS = DESCRIPTIONS | {
+    **dict.fromkeys(("partition", "partition_one_way", "bridge", "isolate"), "a partition"),
+    **dict.fromkeys(("restart", "stop"), "a restart"),
+    "pause": "a stall",
+    "slow": "a slow network",
+    "slow_disk": "a slow disk",
+    "drop": "packet loss",
+    "cut": "a reset connection",
+    "duplicate": "duplicated packets",
+    "reorder": "reordered packets",
+}
+
+
+def title_of(trial: Trial, violation: TrialViolation) -> str:
+    """Return a sentence such as "site.visit works again after db stalls"."""
+    printer = SyntaxPrinter(trial.base.sources)
+    return f"{_promise(violation)} {_occasion(trial, printer)}"
+
+
+def _promise(violation: TrialViolation) -> str:
+    match violation.check:
+        case n.Eventually(condition=n.CallOutcome(call=n.ClientCall() as call, form=form)):
+            verb = "works again" if form == "ok" else "gives the right answer"
+            return f"{call.client.id}.{call.operation.id} {verb}"
+        case n.Eventually(
+            condition=n.Call(function=n.Name(id="ready"), arguments=(n.Name() as it,))
+        ):
+            return f"{it.id} is ready again"
+        case n.Eventually():
+            return "the system recovers"
+        case n.Expect(expectation=n.ExpectAppears(selection=sent)):
+            verb = "is duplicated" if violation.symptom == DUPLICATED else "is lost"
+            return f"no {sent.client.id}.{sent.operation.id} {verb}"
+        case n.Expect(expectation=n.ExpectAgrees()):
+            return "the services agree"
+        case n.Expect(expectation=n.ExpectLevelsOff()):
+            return "nothing leaks"
+        case n.Expect() if any(
+            isinstance(e, n.Attribute) and e.name == "killed" for e in walk(violation.check)
+        ):
+            return "no SIGKILL is needed"
+    if violation.kind is ResultKind.UNEXPECTED_EXIT:
+        return "no node exits"
+    return violation.text.removeprefix("invariant ").removeprefix("expect ")
+
+
+def _occasion(trial: Trial, printer: SyntaxPrinter) -> str:
+    entries = (each for each in trial.schedule if not each.is_operator_action)
+    faults = [e for each in entries for e in walk(each.statements) if isinstance(e, n.Fault)]
+    if not faults:
+        return "under load"
+    episode = trial.episode
+    # A control may have put a milder fault in the place of the incident's.
+    if episode is not None and faults[-1].kind in episode.incident.blows[-1].kinds:
+        return f"when {episode.victim} {episode.incident.name}"
+    kinds = dict.fromkeys(_FAULTS.get(each.kind, each.kind.replace("_", " ")) for each in faults)
+    text = f"despite {' and '.join(kinds)}"
+    if (step := faults[0].trigger) is not None:
+        node = printer.text(step.subject or faults[0].targets[0])
+        text += f" {step.moment} {node} {step.verb} " + printer.text(step.label).strip('"')
+    return text

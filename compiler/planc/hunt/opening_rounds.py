@@ -1,0 +1,87 @@
+"""Reader of the result of each episode in a run that has several."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import Enum
+from pathlib import PurePosixPath
+
+from planc.hunt.trial import PlanFile
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+from planc_runtime.results.events import Event, RoundEvent
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
+
+
+class Outcome(Enum):
+    """In the order in which they stand for several episodes."""
+
+    FAILED = "FAILED"
+    INCONCLUSIVE = "inconclusive"
+    NOT_TRIED = "not tried"
+    PASSED = "passed"
+    NO_EFFECT = "no effect"
+    UNSUPPORTED = "unsupported"
+    NO_TARGET = "-"
+
+
+@dataclass(frozen=True)
+class Round:
+    outcome: Outcome
+    recovery: float = 0.0
+    end: float = 0.0
+    """Seconds since the scenario began."""
+
+
+def round_ends(plan: PlanFile) -> list[int]:
+    """Return the last line of each round."""
+    scenario = parse(from_text(plan.text, plan.path))[0].declarations[-1]
+    assert isinstance(scenario, n.Scenario)
+    return [each.span.line for each in scenario.body if isinstance(each, n.Heal)]
+
+
+def undecided_in_rounds(summary: ScenarioSummary) -> list[ExpectationSummary]:
+    """Return the checks that did not pass. Each round checks the whole history, so a pass makes up
+    for an earlier round in which the history was too short.
+    """
+    passed, undecided = set[str](), []
+    for each in reversed(summary.expectations):
+        if each.result == "passed":
+            passed.add(each.text)
+        elif each.kind is not ResultKind.VACUOUS or each.text not in passed:
+            undecided.append(each)
+    return undecided[::-1]
+
+
+def read_rounds(
+    plan: PlanFile, summary: ScenarioSummary, events: Iterable[Event]
+) -> tuple[Round, ...]:
+    """Return the rounds that have run to their end."""
+    if not (finished := [each for each in events if isinstance(each, RoundEvent)]):
+        return ()
+    ends, own = round_ends(plan), PurePosixPath(plan.path).name
+
+    def rounds_of(locations: Iterable[str]) -> set[int]:
+        places = (PurePosixPath(each).name.partition(":") for each in locations)
+        return {bisect_left(ends, int(line)) for file, _, line in places if file == own}
+
+    faults = summary.faults
+    candidates = {
+        Outcome.INCONCLUSIVE: rounds_of(
+            each.line for each in undecided_in_rounds(summary) if each.result != "failed"
+        ),
+        Outcome.PASSED: rounds_of(e.line for e in faults if e.hold == "installed" and e.met != 0),
+        Outcome.NO_EFFECT: rounds_of(each.line for each in faults),
+    }
+    # A run that was killed has not stored its faults.
+    rest = Outcome.NO_TARGET if summary.duration else Outcome.NOT_TRIED
+    return tuple(
+        Round(
+            next((key for key, some in candidates.items() if index in some), rest), e.recovery, e.t
+        )
+        for index, e in enumerate(finished)
+    )

@@ -1,0 +1,127 @@
+"""The table of what happens to services in production.
+
+A hunt opens with these incidents, and `planc init` writes some of them into a stack's first plan.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from planc.vocabulary.faults import FAULTS
+
+
+class Victim(Enum):
+    """The clusters to which an incident happens."""
+
+    ANY = auto()
+    DEPENDENCY = auto()
+    OWN = auto()
+    """A service that is no stock server."""
+    CALLED = auto()
+    """A service that a workload calls."""
+    REPLICATED = auto()
+    """A cluster of several nodes with a leader."""
+
+
+@dataclass(frozen=True)
+class Blow:
+    """One fault of an incident. Times are in milliseconds."""
+
+    kinds: tuple[str, ...]
+    """The first kind that the fault model allows is used."""
+    length: int = 0
+    at: int = 0
+    delay: int = 0
+    hits_callers: bool = False
+    """Whether it hits all replicas of the services that depend on the victim instead."""
+    outlasts_load: bool = False
+
+    def statement(self, target: str) -> str:
+        """Return the fault of the first kind, without its `at`."""
+        slots = {"nodes": target, "links": f"links of {target}"}
+        amount = duration_text(self.delay) if self.delay else ""
+        fault = FAULTS[self.kinds[0]].render(lambda slot: slots.get(slot, amount))
+        return f"{fault} for {duration_text(self.length)}" if self.length else fault
+
+
+@dataclass(frozen=True)
+class Incident:
+    name: str
+    """It completes a sentence that starts with the victim."""
+    victim: Victim
+    blows: tuple[Blow, ...]
+    is_idle: bool = False
+    hits_each_node: bool = False
+    """Whether the nodes of a cluster get it in turn. Otherwise it hits the service as a whole."""
+    tests_internals: bool = False
+    """Whether it mostly tests the victim itself, so that a stock server gets it only later."""
+    repeats: int = 1
+    watches_leaks: bool = False
+
+
+def duration_text(milliseconds: int) -> str:
+    return f"{milliseconds}ms" if milliseconds % 1000 else f"{milliseconds // 1000}s"
+
+
+_STALLED, _DOWN = ("pause", "isolate"), ("restart", "crash")
+_AWAY = (*_DOWN, "partition")
+_DEPENDENCY = Victim.DEPENDENCY
+
+STALL = Incident("stalls", _DEPENDENCY, (Blow(_STALLED, 6000),))
+"""It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
+SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 2000, delay=400),))
+RESET = Incident(
+    "resets its connections", _DEPENDENCY, (Blow(("isolate",), 1000), Blow(("cut",), at=700))
+)
+"""The reset discards the messages that the isolation has held back."""
+LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (Blow(_AWAY, 10_000),))
+RESTART = Incident("restarts", Victim.ANY, (Blow(("restart",), 500),))
+CHILD_DEATH = Incident("loses its child processes", Victim.OWN, (Blow(("crash_child",)),))
+START_ALONE = Incident(
+    "is down while its callers start",
+    _DEPENDENCY,
+    (Blow(_AWAY, 4000), Blow(("crash", "restart"), 100, at=500, hits_callers=True)),
+)
+
+OPENING = (
+    STALL,
+    Incident("restarts while idle", _DEPENDENCY, (Blow(_AWAY, 1000),), is_idle=True),
+    Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 3000),)),
+    RESET,
+    Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
+    RESTART,
+    CHILD_DEATH,
+    Incident(
+        "crashes", Victim.ANY, (Blow(("crash",), 500),), hits_each_node=True, tests_internals=True
+    ),
+    SLOW,
+    Incident("fails over", Victim.REPLICATED, (Blow(("crash", "restart", "isolate"), 8000),)),
+    LONG_OUTAGE,
+    Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 1000),)),
+    START_ALONE,
+    Incident(
+        "loses power",
+        Victim.ANY,
+        (Blow(("lose_unsynced",), 500),),
+        hits_each_node=True,
+        tests_internals=True,
+    ),
+)
+"""The incidents that many correct services fail come last, because a failure costs a cluster."""
+
+_LEAK_ROUNDS = 7
+LONG_INCIDENTS = (
+    Incident("restarts often while idle", _DEPENDENCY, (Blow(_AWAY, 1000),), True, repeats=4),
+    *(
+        Incident(name, victim, (blow,), repeats=_LEAK_ROUNDS, watches_leaks=True)
+        for name, victim, blow in (
+            ("has callers that often hang up", Victim.CALLED, Blow(("hang_up",), 1000)),
+            ("often resets its connections", _DEPENDENCY, Blow(("cut",))),
+            ("often stalls", _DEPENDENCY, Blow(_STALLED, 3000)),
+        )
+    ),
+    Incident("is away for 35 s while idle", _DEPENDENCY, (Blow(_AWAY, 35_000),), is_idle=True),
+    Incident("goes silent for good", _DEPENDENCY, (Blow(("cut_silently",), outlasts_load=True),)),
+)
+"""These take too long for the opening. They follow it, each on a cluster of its own."""
