@@ -112,7 +112,7 @@ class OpeningStage:
         return rest != batch
 
     def _repeat_undecided(self, cells: Batch, result: TrialResult) -> bool:
-        """Try again what a thin history or a busy host has left open. Return whether that is all."""
+        """Repeat what a thin history or a busy host has left open. Return whether that is all."""
         undecided = [each for each in cells if each.result.outcome is Outcome.INCONCLUSIVE]
         for cell in undecided:
             cell.attempts += 1

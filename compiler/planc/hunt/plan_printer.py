@@ -43,7 +43,7 @@ def print_plan(
     scenario than its base, so it does not inherit `covers`.
     """
     printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
-    text = "\n".join(printer.lines(comments, allowed_rules, title))
+    text = "\n".join(printer.lines(comments, allowed_rules, title, is_pinned))
     return format_source(_without_unused_libraries(text, trial.base.uses))
 
 

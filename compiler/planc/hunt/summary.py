@@ -4,6 +4,8 @@ report and an exit status.
 
 from __future__ import annotations
 
+import math
+import textwrap
 import time
 from collections.abc import Iterator, Sequence
 
@@ -20,6 +22,7 @@ _WITHOUT_VERDICT = {
     "error": "could not run",
     "skipped": "skipped",
 }
+_WIDTH = 120
 _INCOMPLETE = "the hunt is inconclusive, because not every point was tried with every check"
 _CONCLUSIONS = {
     CLEAN: "nothing was found",
@@ -42,7 +45,7 @@ def exit_status(stats: HuntStats) -> int:
     verdicts = set(stats.outcomes)
     if any(each.count(TrialOutcome.INCONCLUSIVE) for each in stats.points):
         return INCONCLUSIVE
-    if verdicts == {"passed"} and not stats.abort_reason:
+    if verdicts == {"passed"} and stats.opening.is_clean and not stats.abort_reason:
         return CLEAN
     return CANNOT_RUN if verdicts and verdicts <= {"error", "skipped"} else INCONCLUSIVE
 
@@ -67,13 +70,39 @@ def progress_line(stats: HuntStats) -> str:
     return ", ".join(filter(None, parts))
 
 
+def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
+    """Yield what fits on one screen. The report has the whole lines, and the lists."""
+    yield from stats.opening.terminal_lines()
+    lines = [each.statement() for each in stats.points]
+    if lines and not stats.only_points:
+        complete = sum(each.is_complete for each in stats.points)
+        lines = [f"failure points: complete for {complete} of {len(lines)} operations and starts"]
+    if stats.unsupported and not stats.only_points:
+        kinds = ", ".join(stats.unsupported).replace("_", " ")
+        lines.append(f"not injected, because the backend lacks them: {kinds}")
+    for line in (*lines, *_closing_lines(stats, bases)):
+        yield from textwrap.wrap(
+            line,
+            _WIDTH,
+            subsequent_indent="  ",
+            max_lines=2,
+            placeholder=" …",
+            break_long_words=False,
+            break_on_hyphens=False,
+        )
+
+
 def summary_lines(
     stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
 ) -> Iterator[str]:
-    """Yield the closing lines. `coverage` includes that of the corpus, if there is one."""
+    """Yield the lines of the report. `coverage` includes that of the corpus, if there is one."""
     yield from (each.statement() for each in stats.points)
     if not stats.only_points:
         yield from _gaps_of_schedules(stats, coverage, bases)
+    yield from _closing_lines(stats, bases)
+
+
+def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     if not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
     yield progress_line(stats)
@@ -119,7 +148,14 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
         yield f"found before: {path}: `{check}` does not hold"
         if path in stats.known_bugs:
             yield f"  known bug: {stats.known_bugs[path]}"
-    if stats.known_bugs and exit_status(stats) == INCONCLUSIVE:
+    missing = len(stats.opening.missing())
+    if missing and exit_status(stats) != CANNOT_RUN and not stats.abort_reason:
+        seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
+        yield (
+            f"the opening is incomplete: it needs about {seconds} s for "
+            f"{plural(missing, 'more incident')}; raise `--for` or `--runs`"
+        )
+    elif stats.known_bugs and exit_status(stats) == INCONCLUSIVE:
         yield "nothing new was found, but a known bug may hide a similar one"
     elif stats.only_points and exit_status(stats) == INCONCLUSIVE:
         is_late = any(each.is_cut_short for each in stats.points)
@@ -144,7 +180,7 @@ def markdown_report(
     kinds = sorted(
         {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))
     )
-    lines = ["# Hunt", "", f"`{command}`", ""]
+    lines = ["# Hunt", "", f"`{command}`", "", *stats.opening.markdown_lines(), ""]
     lines += (
         f"- found `{e.plan.path}`: `{e.violation.text}` does not hold" for e in stats.findings
     )

@@ -26,7 +26,7 @@ def main(arguments: Sequence[str]) -> int:
     from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.hunt.corpus import Corpus
     from planc.hunt.plurals import plural
-    from planc.hunt.summary import exit_status, summary_lines
+    from planc.hunt.summary import exit_status, terminal_summary
     from planc.project.project import Project
     from planc.runner.stack_backend import default_backends
 
@@ -85,7 +85,7 @@ def main(arguments: Sequence[str]) -> int:
         unit = "h simulated" if result.stats.is_simulated else "h in scenarios"
         totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} {unit}"
         print(f"{plural(corpus.hunts, 'hunt')} in {options.corpus}: {totals}")
-    print(*summary_lines(result.stats, result.coverage, hunt.bases), sep="\n")
+    print(*terminal_summary(result.stats, hunt.bases), sep="\n")
     if result.unresolved is not None:
         print(f"schedules that did not pass: {os.path.relpath(result.unresolved)}")
     if result.points is not None:
@@ -100,7 +100,7 @@ def _parser() -> Parser:
         "Search for fault schedules that violate an invariant, and save each finding as a plan.",
         examples=["planc hunt plans/store.plan --for 10m", "planc hunt --runs 100 --seed 7"],
         statuses={
-            CLEAN: "every schedule finished and passed",
+            CLEAN: "the opening is complete, and every schedule finished and passed",
             FINDINGS: "there is a new finding, or an earlier one without `xfail` still fails",
             CANNOT_RUN: "nothing could run",
             INCONCLUSIVE: "a schedule hit a known bug, was inconclusive, or did not run to its end",
