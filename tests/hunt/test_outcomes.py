@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 
@@ -11,9 +12,10 @@ import pytest
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
+from planc.hunt.opening_rounds import Outcome, Round
 from planc.hunt.overview import overview_lines
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.search import Search
+from planc.hunt.search import Search, Stage
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.summary import exit_status, summary_lines
 from planc.hunt.time_budget import Budget
@@ -74,7 +76,14 @@ class Executor:
             return TrialResult(NOT_STARTED)
         self.trials.append(trial)
         self.cancel = cancel
-        return self.rule(trial)
+        if not trial.reports_rounds:
+            return self.rule(trial)
+        rounds = ()
+        for each in (*trial.earlier, trial):
+            if (result := self.rule(replace(each, earlier=trial.earlier[: len(rounds)]))) != PASSED:
+                break
+            rounds += (Round(Outcome.PASSED),)
+        return replace(result, rounds=rounds)
 
 
 @pytest.fixture(autouse=True)
@@ -93,13 +102,14 @@ def load(body: str = BODY, service: str = "", unused: dict[str, str] | None = No
 
 
 def hunt(
-    rule: Rule | Executor, budget: int | Budget = 1, bug=None, first=False, **plan
+    rule: Rule | Executor, budget: int | Budget = 1, bug=None, first=False, opens=False, **plan
 ) -> HuntStats:
     executor = rule if isinstance(rule, Executor) else Executor(rule)
     budget = Budget(budget) if isinstance(budget, int) else budget
     bases, store = load(**plan), FindingStore(Project.find(), None, "planc hunt")
     unresolved = UnresolvedSchedules(Path("unresolved"))
-    search = Search(bases, executor, store, 1, bug, (), budget, unresolved)
+    stages = [Stage.SCHEDULES, *[Stage.OPENING] * opens]
+    search = Search(bases, executor, store, 1, bug, (), budget, unresolved, stages)
     return search.run(1, lambda _: None, lambda _: None, first_only=first)
 
 
@@ -235,7 +245,7 @@ def test_a_finding_does_not_mask_another_symptom_and_first_stops_at_it() -> None
 def test_unclaimed_faults_are_labelled_and_random_ones_come_last(kind: str, label: str) -> None:
     executor = Executor(lambda trial: failed() if kind in kinds(trial) else PASSED)
     hunt(executor, 9)
-    assert not any("skew" in kinds(each) for each in executor.trials[:7])
+    assert not any("skew" in kinds(each) for each in executor.trials[:6])
     assert f"It needs {label}, which the plans do not claim to tolerate." in saved()[0]
     assert exit_status(hunt(executor, 6, service="tolerates delays, crash")) == 0
 
@@ -260,14 +270,6 @@ def test_an_unclaimed_fault_is_not_blamed_unless_a_run_without_it_has_passed() -
     assert "It has a power cut. The hunt could not check" in saved()[0]
 
 
-def test_a_hunt_opens_with_a_crash_and_a_power_cut() -> None:
-    executor = Executor(lambda _: PASSED)
-    hunt(executor, 2)
-    crashes, power_cut = (" ".join(print_plan(each).split()) for each in executor.trials)
-    assert re.findall(r"crash (\w+) for", crashes) == ["n1", "n2", "n3"]
-    assert "lose unsynced writes of all of store" in power_cut
-
-
 def test_every_base_scenario_gets_a_turn_before_any_gets_a_second() -> None:
     executor = Executor(lambda _: PASSED)
     body = "".join(f'{BODY}\n}}\nscenario "s{number}" {{\n' for number in range(4)) + BODY
@@ -289,11 +291,13 @@ def test_a_finding_names_only_the_files_whose_loss_is_enough() -> None:
 
     def rule(trial: Trial) -> TrialResult:
         faults = (each.statements[0] for each in trial.schedule)
-        patterns = [e.pattern.parts[0] if e.pattern else "*" for e in faults if e.kind != "crash"]
+        patterns = [
+            e.pattern.parts[0] if e.pattern else "*" for e in faults if e.kind == "lose_unsynced"
+        ]
         fails = any(matches("file2", each) and matches("file7", each) for each in patterns)
         return failed(rolled_back=lost) if fails else PASSED
 
-    hunt(rule, 2)
+    hunt(rule, 1, opens=True)
     assert "it is enough to lose the writes to file2, the writes to file7." in saved()[0]
 
 

@@ -14,7 +14,6 @@ from planc.cli.main import main
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.finding_store import FindingStore
-from planc.hunt.opening import opening
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.stack_schedules import stack_schedule
 from planc.hunt.syntax_node_helpers import words_in
@@ -85,13 +84,6 @@ def test_faults_hit_services_and_their_links_but_no_job(stack) -> None:
         *("partition api | db", "partition db -> api", "slow links between api and db"),
     } <= faults
     assert [fault for fault in faults if "migrate" in fault] == []
-
-
-def test_the_opening_restarts_a_service_while_its_dependency_is_down(stack) -> None:
-    stack()
-    bases = load_base_scenarios(Project.find(), ["plans/first.plan"])
-    texts = [print_plan(Trial(e.base, e.schedule, 9000, 1)) for e in opening(bases, ())]
-    assert "at 1s crash db for 3s at 1500ms crash api1 for 500ms" in " ".join(texts[1].split())
 
 
 def test_faults_overlap_but_not_on_the_nodes_of_one_service(stack) -> None:

@@ -99,6 +99,8 @@ class Triage:
 
     def _take(self) -> _Failure | None:
         with self._lock:
+            # The finding of a mild incident may explain the failures of harsher ones.
+            self._queue.sort(key=lambda e: len(effects_of(e.trial)) if e.trial.episode else 0)
             for index, failure in enumerate(self._queue):
                 if not any(map(failure.waits_for, self._busy)):
                     self._busy.append(failure)

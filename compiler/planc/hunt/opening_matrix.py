@@ -68,7 +68,8 @@ class Matrix:
             yield from (f"| {' | '.join(row)} |" for row in (rows[0], rule, *rows[1:]))
 
     def _rows(self) -> list[list[str]]:
-        cells = [each for each in self.cells if each.result.outcome is not Outcome.NO_TARGET]
+        impossible = Outcome.NO_TARGET, Outcome.UNSUPPORTED
+        cells = [each for each in self.cells if each.result.outcome not in impossible]
         victims = [*dict.fromkeys(each.episode.victim for each in cells)]
         rows = [[_CORNER, *victims]]
         for incident in (*OPENING, *LONG_INCIDENTS):

@@ -129,7 +129,11 @@ class Search:
                     if first_only:
                         examine()
                 examine()
-                has_run = any(each() for each in (*stages, self._run_schedule))
+                # Half of the workers stay free for the failures of the opening.
+                is_reserved = number % 2 and self._opening.clusters_needed and self._may_start()
+                has_run = any(
+                    each() for each in (*(() if is_reserved else stages), self._run_schedule)
+                )
                 examine()
                 for trial, result in self._turns.release(is_ending=not has_run):
                     if not self._is_satisfied:
@@ -190,7 +194,8 @@ class Search:
                 if result.verdict == "skipped":
                     self._give_up_on(result.unsupported_fault, result.reason)
         if reached is None:
-            self._record(trial, result, RunPurpose.REPLAY)
+            is_probe = result.verdict == "skipped"
+            self._record(trial, result, RunPurpose.CALIBRATION if is_probe else RunPurpose.REPLAY)
         elif result.verdict != NOT_STARTED and (result.violations or not self._is_satisfied):
             if result.verdict == "passed" and not (
                 self.budget.deterministic or self.budget.slowest

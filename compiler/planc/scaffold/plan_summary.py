@@ -43,6 +43,7 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
     faults = {
         "a restart of": plan.restarted,
         "cut connections of": plan.cut,
+        "a stall, slow links and a long outage of": plan.delayed,
         "a start of its clients without": list(plan.outages),
         "a new container for": plan.replaced,
     }

@@ -8,12 +8,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from planc.format import format_source
 from planc.scaffold.api_declarations import ApiDeclarations, printable
 from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.vocabulary import incidents
+from planc.vocabulary.incidents import Blow, duration_text
 from planc_vocabulary.compose.stack import Stack, plan_name
 
 MAX_TARGETS, MAX_OUTAGES = 10, 4
 """The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
-_MIN_OUTAGE, _MAX_OUTAGE = 4, 20
+_MIN_OUTAGE, _MAX_OUTAGE = incidents.START_ALONE.blows[0].length // 1000, 20
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 20
 _KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
@@ -58,6 +60,7 @@ class StackPlan:
         # Only traffic or an open connection gives a fault of the network something to break.
         self._busy = servers & facts.reached
         self.cut = [each for each in self.restarted if each in self._busy | facts.lasting]
+        self.delayed = [each for each in self.restarted if each in self._busy][:MAX_OUTAGES]
         self.outages = {
             server: [client for client, other in facts.links if other == server]
             for server in sorted(
@@ -123,13 +126,18 @@ class StackPlan:
 
     def _fault_scenarios(self) -> Iterator[str]:
         target = self._variable
-        # A service may need its whole grace period to stop, so no block limits the restart.
-        restart = [self._under_load(1), f"stop {target}", self._under_load(1), f"start {target}"]
+        restart = self._outage(target, incidents.RESTART.blows[0])
         yield from self._loop("each service is restarted", self.restarted, restart)
-        # The cut discards the messages that the isolation has held back.
-        faults = {1: f"isolate {target} for 2s"} if self._busy else {}
-        cut = self._under_load(4 if faults else 3, faults | {2: f"cut connections of {target}"})
+        # Without traffic, the isolation before the reset would have no effect.
+        cut = self._timeline(target, incidents.RESET.blows[0 if self._busy else 1 :])
         yield from self._loop("the connections to each dependency are cut", self.cut, [cut])
+        delays = []
+        for incident in (incidents.STALL, incidents.SLOW):
+            delays += [self._timeline(target, incident.blows), f"{self._recovery}()"]
+        delays += self._outage(target, incidents.LONG_OUTAGE.blows[0])
+        yield from self._loop(
+            "each dependency stalls, is slow and stays away", self.delayed, delays
+        )
         steps = []
         for server, clients in self.outages.items():
             group, seconds = self._names.group(server), self._outage_seconds(clients)
@@ -144,12 +152,20 @@ class StackPlan:
         ]
         yield from self._loop("containers are replaced", self.replaced, replace)
 
-    def _under_load(self, seconds: int, faults: dict[int, str] | None = None) -> str:
-        if not faults:
-            return f"run {self._load} for {seconds}s" if self._load else f"wait {seconds}s"
+    def _under_load(self, seconds: int) -> str:
+        return f"run {self._load} for {seconds}s" if self._load else f"wait {seconds}s"
+
+    def _outage(self, target: str, blow: Blow) -> list[str]:
+        """A service may need its whole grace period to stop, so no block limits the outage."""
+        away = self._under_load(math.ceil(blow.length / 1000))
+        return [self._under_load(1), f"stop {target}", away, f"start {target}"]
+
+    def _timeline(self, target: str, blows: Sequence[Blow]) -> str:
+        """Return a block with some faults, and a second of load on either side of them."""
         head = f"run {self._load} for" if self._load else "over"
-        timeline = (f"at {at}s {fault}" for at, fault in faults.items())
-        return "\n".join([f"{head} {seconds}s {{", *timeline, "}"])
+        length = duration_text(max(each.at + each.length for each in blows) + 2000)
+        faults = (f"at {duration_text(e.at + 1000)} {e.statement(target)}" for e in blows)
+        return "\n".join([f"{head} {length} {{", *faults, "}"])
 
     def _loop(self, title: str, services: Sequence[str], body: Sequence[str]) -> Iterator[str]:
         head = f"for {self._variable} in [{self._names.groups(services)}] {{"

@@ -72,7 +72,7 @@ STALL = Incident("stalls", _DEPENDENCY, (Blow(_STALLED, 6000),))
 """It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
 SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 2000, delay=400),))
 RESET = Incident(
-    "resets its connections", _DEPENDENCY, (Blow(("isolate",), 1000), Blow(("cut",), at=700))
+    "resets its connections", _DEPENDENCY, (Blow(("isolate",), 2000), Blow(("cut",), at=1000))
 )
 """The reset discards the messages that the isolation has held back."""
 LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (Blow(_AWAY, 10_000),))
@@ -97,6 +97,8 @@ OPENING = (
     ),
     SLOW,
     Incident("fails over", Victim.REPLICATED, (Blow(("crash", "restart", "isolate"), 8000),)),
+    # The former leader keeps its connections, so its callers must notice its new role.
+    Incident("replaces a stalled leader", Victim.REPLICATED, (Blow(_STALLED, 8000),)),
     LONG_OUTAGE,
     Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 1000),)),
     START_ALONE,

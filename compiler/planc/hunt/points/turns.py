@@ -11,7 +11,7 @@ from planc.hunt.points.subjects import Subject
 from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.time_budget import Budget
 
-_OPENING_SHARE = 0.12
+_OPENING_SHARE = 0.4
 """After this share of `--for`, idle workers start the points beside the opening."""
 _SHARE, _SHARE_ALONE = 0.5, 0.85
 """The share of the remaining time in which trials start. The rest is for checks and findings."""
