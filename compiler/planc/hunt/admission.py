@@ -13,6 +13,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from enum import IntEnum
 
 from planc.hunt.host_load import Reading
 from planc.hunt.trial_result import NOT_STARTED, TrialResult
@@ -38,13 +39,20 @@ _SEPARATE_CLUSTERS = ("local", "docker")
 """The backends that start a separate cluster on this host for each run."""
 
 
+class Priority(IntEnum):
+    """One run of each priority but the last executes whatever the load is."""
+
+    OPENING = 0
+    CONFIRMATION = 1
+    NORMAL = 2
+
+
 @dataclass(eq=False)
 class Slot:
     """One run's permission to execute."""
 
     alone: bool
-    is_urgent: bool = False
-    """One such run executes whatever the load is."""
+    priority: Priority = Priority.NORMAL
     peak: int = 1
     """The largest number of runs that executed at once during this one."""
     readings: int = 0
@@ -73,10 +81,10 @@ class Admission:
 
     @contextmanager
     def slot(
-        self, *, alone: bool, cancelled: Callable[[], bool], is_urgent: bool = False
+        self, *, alone: bool, cancelled: Callable[[], bool], priority: Priority = Priority.NORMAL
     ) -> Iterator[Slot | None]:
         """Wait for a run's turn. Yield None if it is cancelled first."""
-        slot = Slot(alone, is_urgent)
+        slot = Slot(alone, priority)
         try:
             yield slot if self._wait(slot, cancelled) else None
         finally:
@@ -98,10 +106,10 @@ class Admission:
         alone: bool,
         may_repeat: bool = True,
         trusts_pass: bool = False,
-        is_urgent: bool = False,
+        priority: Priority = Priority.NORMAL,
     ) -> TrialResult:
         """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
-        with self.slot(alone=alone, cancelled=cancelled, is_urgent=is_urgent) as slot:
+        with self.slot(alone=alone, cancelled=cancelled, priority=priority) as slot:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
@@ -137,10 +145,10 @@ class Admission:
         with self._changed:
             self._waiting.append(slot)
             # Replays go first, or each would wait for a whole round of new schedules.
-            self._waiting.sort(key=lambda each: (not each.is_urgent, not each.alone))
+            self._waiting.sort(key=lambda each: (each.priority, not each.alone))
         while not cancelled():
             with self._changed:
-                if self._waiting[0] is slot:
+                if self._waiting[0] is slot or self._is_entitled(slot):
                     self.sample()
                     if self._has_room(slot):
                         self._admit(slot)
@@ -152,10 +160,14 @@ class Admission:
         self._last_admission = self._readings[-1]
         if not self._running:
             self._memory_without_runs = self._last_admission.memory
-        self._running.append(self._waiting.pop(0))
+        self._waiting.remove(slot)
+        self._running.append(slot)
         for each in self._running:
             each.peak = max(each.peak, len(self._running))
         self._changed.notify_all()
+
+    def _is_entitled(self, slot: Slot) -> bool:
+        return slot.priority not in {Priority.NORMAL, *(each.priority for each in self._running)}
 
     def _has_room(self, slot: Slot) -> bool:
         running, now = len(self._running), self._readings[-1]
@@ -163,7 +175,7 @@ class Admission:
             return True
         if slot.alone or self._running[0].alone:
             return False
-        if not self._by_load or (slot.is_urgent and not any(e.is_urgent for e in self._running)):
+        if not self._by_load or self._is_entitled(slot):
             return True
         if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
             return False

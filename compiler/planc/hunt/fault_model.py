@@ -85,6 +85,8 @@ class FaultModel:
     """Whether the scenario's workloads call it."""
     call_timeout: float = 0.0
     """The longest timeout in seconds that those workloads or their clients state."""
+    may_listen: bool = True
+    """False for a worker without ports, on which others depend only for the order of starts."""
     is_stock: bool = False
     """Whether it is a third party's server, whose own bugs the project cannot fix."""
 
@@ -178,6 +180,7 @@ def build_fault_models(
             ),
             is_called=bool(callers),
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
+            may_listen=any(e.ports or e.image or e.compose for e in services),
             is_stock=not (callers or cluster.depends) and all(map(_is_ready_made, services)),
         )
         if not cluster.counted:

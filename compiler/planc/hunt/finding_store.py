@@ -139,6 +139,11 @@ class FindingStore:
             print_plan, saved, comments, title=title, catches=catches, is_pinned=is_pinned
         )
         if rules := self._violated_lint_rules(path, text := printed(allowed)):
+            # A project that does not follow a rule in its own plan needs no excuse in a finding.
+            own = self._violated_lint_rules(
+                trial.base.plan, self._read(self._root / trial.base.plan)[0].text
+            )
+            rules = [each for each in rules if each not in own]
             text = printed([*allowed, *((rule, "as it was found") for rule in rules)])
         return Finding(PlanFile(path, text), violation, trial, tuple(details))
 

@@ -106,7 +106,7 @@ class _Staging:
         victim = self.victim
         return {
             Victim.ANY: True,
-            Victim.DEPENDENCY: bool(self._callers),
+            Victim.DEPENDENCY: bool(self._callers) and victim.may_listen,
             Victim.OWN: not victim.is_stock and is_repeatable(self.base),
             Victim.CALLED: victim.is_called,
             Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from planc.hunt.opening_rounds import Outcome, Round
 from planc.hunt.trial import Episode, Trial
-from planc.vocabulary.incidents import LONG_INCIDENTS, OPENING
+from planc.vocabulary.incidents import LONG_INCIDENTS, OPENING, Incident
 
 _CORNER = "recovery time after a service ..."
 _WIDTH = 120
@@ -49,7 +49,8 @@ class Matrix:
 
     def terminal_lines(self) -> Iterator[str]:
         """Yield the matrix, with as many clusters as fit and those that did not pass among them."""
-        if not (rows := self._rows()):
+        tried = [e for e in self.cells if e.result.outcome is not Outcome.NOT_TRIED]
+        if not (rows := self._rows({*OPENING, *(each.episode.incident for each in tried)})):
             return
         first, *columns = zip(*rows, strict=True)
         bad = {each.episode.victim for each in self.cells if each.result.outcome is Outcome.FAILED}
@@ -63,16 +64,16 @@ class Matrix:
             yield f"the report has {hidden} more of these columns"
 
     def markdown_lines(self) -> Iterator[str]:
-        if rows := self._rows():
+        if rows := self._rows({*OPENING, *LONG_INCIDENTS}):
             rule = ["---", *["---:"] * (len(rows[0]) - 1)]
             yield from (f"| {' | '.join(row)} |" for row in (rows[0], rule, *rows[1:]))
 
-    def _rows(self) -> list[list[str]]:
+    def _rows(self, shown: set[Incident]) -> list[list[str]]:
         impossible = Outcome.NO_TARGET, Outcome.UNSUPPORTED
         cells = [each for each in self.cells if each.result.outcome not in impossible]
         victims = [*dict.fromkeys(each.episode.victim for each in cells)]
         rows = [[_CORNER, *victims]]
-        for incident in (*OPENING, *LONG_INCIDENTS):
+        for incident in (each for each in (*OPENING, *LONG_INCIDENTS) if each in shown):
             if own := [each for each in cells if each.episode.incident is incident]:
                 texts = (_text([e.result for e in own if e.episode.victim == v]) for v in victims)
                 rows.append([incident.name, *texts])

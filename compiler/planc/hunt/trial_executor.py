@@ -17,7 +17,7 @@ from typing import Protocol
 
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
-from planc.hunt.admission import Admission
+from planc.hunt.admission import Admission, Priority
 from planc.hunt.finding_store import Finding
 from planc.hunt.host_load import HostLoad
 from planc.hunt.opening_rounds import round_ends
@@ -209,7 +209,7 @@ class LocalTrialExecutor:
             # A trigger does not depend on timing, and a loop of trials may take minutes to end.
             alone=is_replay and trial.script is None and episode is None,
             may_repeat=trial.exploration is None and episode is None,
-            is_urgent=episode is not None and trial.reports_rounds and not episode.is_late,
+            priority=_priority(trial),
             trusts_pass=trial.script is not None,
         )
 
@@ -231,6 +231,12 @@ class LocalTrialExecutor:
             return TrialResult("error", reason=result.progress.error or "pytest could not run")
         outcome = result.outcomes[-1]
         return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
+
+
+def _priority(trial: Trial) -> Priority:
+    if trial.episode is None or (trial.reports_rounds and trial.episode.is_late):
+        return Priority.NORMAL
+    return Priority.OPENING if trial.reports_rounds else Priority.CONFIRMATION
 
 
 def _line_of(check: n.Node | None, plan: PlanFile) -> int | None:
