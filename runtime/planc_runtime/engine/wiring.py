@@ -141,6 +141,7 @@ def assemble(
     status_probe = StatusProbe(context, user_code, commands, config.added)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
+    faults.before_healing = exits.check_child_crashes
     exits.on_violation = lambda: recorder.node_exited(is_after_step=bool(faults.at_steps()))
     supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)

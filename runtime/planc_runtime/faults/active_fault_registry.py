@@ -70,6 +70,8 @@ class ActiveFaults:
     """Every fault of the scenario so far, including those that have been healed."""
     armed: ArmedFaults = field(init=False)
     """The faults that wait for a step."""
+    before_healing: Callable[[], None] = lambda: None
+    """Enters the crashes that faults have caused, if no poll has seen them yet."""
 
     def __post_init__(self) -> None:
         self.armed = ArmedFaults(self._topology, self.miss)
@@ -205,6 +207,7 @@ class ActiveFaults:
 
     async def heal_where(self, wanted: Callable[[ActiveFault], bool]) -> None:
         """Heal the active faults that match a predicate, newest first."""
+        self.before_healing()
         failures = []
         for injected in reversed([t for t in self.all if t.record.end is None]):
             if wanted(injected):
@@ -241,6 +244,7 @@ class ActiveFaults:
     async def heal_at_once(self) -> None:
         """Heal all faults concurrently. Only those that restart the same nodes take turns."""
         await self.armed.disarm(self.armed.all)
+        self.before_healing()
         groups: dict[object, list[ActiveFault]] = {}
         for each in self.all:
             key = frozenset(each.nodes) if each.kind in HEALED_BY_START else each
@@ -255,6 +259,7 @@ class ActiveFaults:
 
         A fault that can be divided stays active on its other nodes.
         """
+        self.before_healing()
         wanted = [
             each
             for each in self.all

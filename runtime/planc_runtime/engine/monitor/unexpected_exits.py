@@ -135,6 +135,13 @@ class UnexpectedExits:
             self._explained[log] = log.stat().st_size
         return end
 
+    def check_child_crashes(self) -> None:
+        """Check the nodes that may have exited because they lost a child."""
+        hit = [node for e in self._faults.all if e.kind == "crash_child" for node in e.nodes]
+        for node in hit:
+            if isinstance(node, ClusterNode):
+                self.check(node)
+
     def _child_crash(self, node: ClusterNode) -> ActiveFault | None:
         """Return the recent `crash child` of this incarnation that explains its exit."""
         now, period = self._world.now(), SHUTDOWN_PERIOD
