@@ -27,6 +27,7 @@ _RULES = {
     "nodes": "targets",
     "links": "links",
     "pattern": "text",
+    "outcome": "text",
     "count": "count",
     "signal": "name",
 }

@@ -54,6 +54,11 @@ def parse_outcome(kind: str, text: str) -> ChosenOutcome | None:
     return ChosenOutcome(DiskOutcome(name), number) if name in OUTCOMES[kind] else None
 
 
+def list_outcomes(kind: str) -> str:
+    """Return the fix for an unknown outcome."""
+    return "write " + " or ".join(f'"{each}"' for each in OUTCOMES[kind])
+
+
 def telling_outcomes(changes: Sequence[RolledBack]) -> list[DiskOutcome]:
     """Return the outcomes that are worth a trial where a plain power cut rolled back `changes`.
 

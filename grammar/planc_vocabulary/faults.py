@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from typing import Literal
 
-Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal", "hook"]
+Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal", "hook", "outcome"]
 Family = Literal["node", "pod", "link", "clock", "disk", "resources", "names", "byzantine"]
 
 SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
@@ -36,6 +36,7 @@ _PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
 _LETTERS = {
     "nodes": "T", "links": "LINKS", "pattern": "S", "delay": "D", "period": "D", "share": "P%",
     "rate": "R", "size": "SIZE", "count": "N", "signal": "SIGNAL", "hook": "HOOK",
+    "outcome": "OUTCOME",
 }  # fmt: skip
 
 
@@ -70,7 +71,12 @@ class FaultDefinition:
     def form(self) -> str:
         """The syntax for documentation and messages, such as `slow LINKS by D`."""
         by = {"by": "P%" if self.amount == "percent" else "D"}
-        return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], self.sentence)
+        return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], self.plain_sentence)
+
+    @property
+    def plain_sentence(self) -> str:
+        """The template without the outcome, which would only lengthen a message or a suggestion."""
+        return self.sentence.removesuffix(" [with {outcome}]")
 
     @property
     def slots(self) -> tuple[str, ...]:
@@ -177,19 +183,20 @@ FAULTS: dict[str, FaultDefinition] = {
         _clock("jump", "duration"),
         _clock("drift", "percent"),
         FaultDefinition(
-            "fill_disk", "fill disk of {nodes}", "disk", "fill_disk", may_kill=True, function=True
+            "fill_disk", "fill disk of {nodes} [with {outcome}]", "disk", "fill_disk", "outcome",
+            optional_amount=True, may_kill=True, function=True,
         ),
         FaultDefinition(
             "slow_disk", "slow disk of {nodes} by {by}", "disk", "slow_disk", "duration",
             spread=True, larger="harder", function=True,
         ),
         FaultDefinition(
-            "fail_fsync", "fail fsync of {nodes}", "disk", "fail_fsync", may_kill=True,
-            function=True
+            "fail_fsync", "fail fsync of {nodes} [with {outcome}]", "disk", "fail_fsync", "outcome",
+            optional_amount=True, may_kill=True, function=True,
         ),
         FaultDefinition(
-            "lose_unsynced", "lose unsynced writes [in {pattern}] of {nodes}", "disk",
-            "lose_unsynced", function=True,
+            "lose_unsynced", "lose unsynced writes [in {pattern}] of {nodes} [with {outcome}]",
+            "disk", "lose_unsynced", "outcome", optional_amount=True, function=True,
         ),
         FaultDefinition(
             "flip_bits", "flip [{count}] bits in {pattern} of {nodes}", "disk", "flip_bits",

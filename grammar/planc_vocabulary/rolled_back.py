@@ -41,6 +41,8 @@ class RolledBack:
     truncated: bool = field(default=False, compare=False)
     remainder: str = ""
     """What a partial outcome has left of the writes, in words."""
+    outcome: str = ""
+    """The partial outcome that repeats this state."""
 
     def __str__(self) -> str:
         remainder = f" ({self.remainder})" if self.remainder else ""
@@ -56,6 +58,8 @@ class RolledBack:
 def describe_changes(changes: Sequence[RolledBack]) -> str:
     """List the first changes in words."""
     more = f", and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
+    if outcomes := dict.fromkeys(f'"{each.outcome}"' for each in changes if each.outcome):
+        more += f", with {' and '.join(outcomes)}"
     return ", ".join(map(str, changes[:_MAX_LISTED])) + more if changes else "nothing"
 
 

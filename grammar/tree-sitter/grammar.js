@@ -962,13 +962,13 @@ module.exports = grammar({
 
     drift: $ => seq('drift', $.targets, 'by', $._expr),
 
-    fill_disk: $ => seq('fill', 'disk', 'of', $.targets),
+    fill_disk: $ => seq('fill', 'disk', 'of', $.targets, optional(seq('with', $.text))),
 
     slow_disk: $ => seq('slow', 'disk', 'of', $.targets, 'by', $._expr),
 
-    fail_fsync: $ => seq('fail', 'fsync', 'of', $.targets),
+    fail_fsync: $ => seq('fail', 'fsync', 'of', $.targets, optional(seq('with', $.text))),
 
-    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', optional(seq('in', $.text)), 'of', $.targets),
+    lose_unsynced: $ => seq('lose', 'unsynced', 'writes', optional(seq('in', $.text)), 'of', $.targets, optional(seq('with', $.text))),
 
     flip_bits: $ => seq('flip', optional($._count), 'bits', 'in', $.text, 'of', $.targets),
 

@@ -29,7 +29,7 @@ def _type_constraints(item: object) -> Iterator[tuple[m.Expression, str]]:
         case m.FaultInjection():
             yield from ((target, "nodes") for target in item.targets)
             amount = FAULTS[item.name].amount
-            if item.amount is not None and amount is not None:
+            if item.amount is not None and amount is not None and amount != "outcome":
                 yield item.amount, amount
             yield from ((each, "duration") for each in (item.duration, item.every) if each)
         case m.Links():

@@ -96,6 +96,8 @@ class FaultResolver:
             return self.signal(node.amount)
         if definition.amount == "hook":
             return m.Constant(span=node.amount.span, type="text", value=_hook_name(node))
+        if definition.amount == "outcome":
+            return self.outcome(node.amount, definition, scope)
         what = f"the amount of `{definition.form}`"
         if isinstance(node.amount, n.Spread) and not definition.spread:
             message = f"`{definition.form}` does not accept `+/-`"
@@ -108,6 +110,20 @@ class FaultResolver:
             self.problems.report(
                 "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
             )
+        return resolved
+
+    def outcome(self, node: n.Expr, definition: FaultDefinition, scope: Scope) -> m.Expression:
+        """Resolve the outcome of a disk fault. The runtime checks one that is not constant."""
+        from planc_vocabulary.disk_outcomes import list_outcomes, parse_outcome
+
+        resolved = self.resolver.analyse(node, scope)
+        text = str(resolved.value) if isinstance(resolved, m.Constant) else None
+        if text is not None and parse_outcome(definition.kind, text) is None:
+            message, help = (
+                f"`{definition.form}` has no outcome `{text}`",
+                list_outcomes(definition.kind),
+            )
+            self.problems.report("unknown-choice", node.span, message, help=help)
         return resolved
 
     def signal(self, node: n.Expr) -> m.Expression:

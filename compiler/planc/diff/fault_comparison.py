@@ -120,7 +120,8 @@ def compare_fault_amounts(
         verdict = strictness.compare_amounts(before, after, _VERDICT_OF_LARGER_AMOUNT[new.name])
     else:
         verdict = DIFFERENT
-    differ.add(verdict, "fault-amount", f"the amount of {word}", old.amount, new.amount, scope,
+    noun = "outcome" if FAULTS[new.name].amount == "outcome" else "amount"
+    differ.add(verdict, "fault-amount", f"the {noun} of {word}", old.amount, new.amount, scope,
                lines=(old.span, new.span),
                caveat=stricter_edit_caveats.expected_failure)  # fmt: skip
 

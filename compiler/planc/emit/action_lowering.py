@@ -197,6 +197,8 @@ class Actions:
         return planc("version", *found, *self.exprs.options(name=node.name))
 
     def amount(self, node: m.FaultInjection) -> list[Argument]:
+        if FAULTS[node.name].amount == "outcome":
+            return self.exprs.options(outcome=node.amount)
         match node.amount:
             case m.Spread(center=center, spread=spread):
                 jitter = keyword("jitter", self.exprs.number(spread))

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 
 from planc_runtime.interfaces.fault_evidence import Effect
 from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, Ports, ResourceRule
+from planc_vocabulary.disk_outcomes import DiskOutcome
 
 _NO_TRAFFIC = "no traffic crossed {where} during the fault; add a load that uses these links"
 _NO_NEW_CONNECTION = (
@@ -82,6 +83,13 @@ def power_cut_effect(node: str, seen: int) -> Effect:
     return Effect({"earlier file changes and syncs": seen}, no_effect_message)
 
 
+def describe_single_error(rule: DiskRule) -> str:
+    """Describe a rule that has an outcome."""
+    if rule.outcome is DiskOutcome.SHORT_WRITE:
+        return "one write is short, and then the disk is full"
+    return "one write fails with ENOSPC" if rule.full else "one sync fails with EIO"
+
+
 def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
     """Return the effect of a disk rule from the counters `refused`, `asked`, `delayed`,
     `failed`.
@@ -91,6 +99,8 @@ def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
             "writes refused": counts.get("refused", 0),
             "queries that found no free space": counts.get("asked", 0),
         }
+        if rule.outcome is DiskOutcome.SHORT_WRITE:
+            effect_counts["short writes"] = counts.get("shortened", 0)
         return Effect(
             effect_counts,
             f"{node} wrote nothing that needs space during the fault; add a load that writes",

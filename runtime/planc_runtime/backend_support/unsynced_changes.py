@@ -5,12 +5,16 @@ Every backend describes its disk in these terms, so that a power cut means the s
 
 from __future__ import annotations
 
+import os
 from collections import defaultdict
-from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from typing import NamedTuple
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from random import Random
+from typing import Any, NamedTuple
 
+from planc_runtime.backend_support.torn_writes import DirtyFile, Tear, tear
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
+from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
 from planc_vocabulary.rolled_back import FileChange, RolledBack, describe_changes, matches
 
 
@@ -21,17 +25,19 @@ class Name(NamedTuple):
     path: str
     durable: Hashable | None
     now: Hashable | None
+    successor: Hashable | None
+    """The file that was renamed over the durable target, wherever that was by then."""
+    is_folder: bool
+    """Whether one of the targets is a directory."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unsynced:
     names: Sequence[Name]
-    written: Mapping[Hashable, str]
-    """The path of each file whose contents differ from the durable ones."""
-
-    @property
-    def entries(self) -> set[Hashable]:
-        return {name.entry for name in self.names}
+    written: Mapping[Hashable, DirtyFile]
+    torn: Mapping[Hashable, Tear] = field(default_factory=dict)
+    """The files that lose only a part of their writes. They are not in `written`."""
+    outcome: str = ""
 
     @property
     def targets(self) -> set[Hashable]:
@@ -39,29 +45,70 @@ class Unsynced:
         return {*self.written, *(target for name in self.names for target in _targets(name))}
 
     def limited_to(self, pattern: str, mount: str = "") -> Unsynced:
-        """Return the changes of the paths that match, either as they are or below `mount`.
-
-        A rename is atomic, so names that share a file are selected together. Half of a rename would
-        lose a file that no real power cut loses.
-        """
+        """Return the changes of the paths that match, either as they are or below `mount`."""
 
         def wanted(path: str) -> bool:
             return matches(path, pattern) or (bool(mount) and matches(f"{mount}/{path}", pattern))
 
+        groups = (group for group in self._groups() if any(wanted(name.path) for name in group))
+        selected = {name for group in groups for name in group}
+        moved = {target for name in selected for target in _targets(name)}
+        return Unsynced(
+            [name for name in self.names if name in selected],
+            {key: file for key, file in self.written.items() if key in moved or wanted(file.path)},
+        )
+
+    def partly(self, chosen: ChosenOutcome) -> Unsynced:
+        """Return the changes that a partial outcome loses."""
+        tears = {key: tear(file, chosen) for key, file in self.written.items()}
+        return Unsynced(
+            self._lost_names(chosen),
+            {key: self.written[key] for key, each in tears.items() if each is None},
+            {key: each for key, each in tears.items() if each is not None and each.lost_bytes},
+            str(chosen),
+        )
+
+    def _lost_names(self, chosen: ChosenOutcome) -> Sequence[Name]:
+        if chosen.outcome is not DiskOutcome.RANDOM:
+            return self.names if chosen.outcome is DiskOutcome.NO_NAMES else ()
+
+        def is_lost(group: set[Name]) -> bool:
+            first = min(name.path for name in group)
+            return Random(os.fsencode(f"{chosen.number}/names/{first}")).random() < 0.5
+
+        # A directory cannot be removed before the renames that have emptied it.
+        has_folder = any(name.is_folder for name in self.names)
+        groups = [set(self.names)] if has_folder else self._groups()
+        lost = {name for group in groups if is_lost(group) for name in group}
+        return [name for name in self.names if name in lost]
+
+    def _groups(self) -> Iterator[set[Name]]:
+        """Yield the sets of names that share files, and so are lost or kept together.
+
+        A rename is atomic. Half of one would lose a file that no real power cut loses.
+        """
         names_of = defaultdict(list)
         for name in self.names:
             for target in _targets(name):
                 names_of[target].append(name)
-        selected: set[Name] = set()
-        waiting = [name for name in self.names if wanted(name.path)]
-        while waiting:
-            selected.add(name := waiting.pop())
-            waiting += [other for target in _targets(name) for other in names_of.pop(target, ())]
-        moved = {target for name in selected for target in _targets(name)}
-        return Unsynced(
-            [name for name in self.names if name in selected],
-            {file: path for file, path in self.written.items() if file in moved or wanted(path)},
-        )
+        while names_of:
+            group, waiting = set(), names_of.popitem()[1]
+            while waiting:
+                group.add(name := waiting.pop())
+                waiting += [each for target in _targets(name) for each in names_of.pop(target, ())]
+            yield group
+
+    def entries_to_restore(self, pending: Mapping[Any, tuple[Hashable, Hashable]]) -> set[Hashable]:
+        """Select from all entries, each with its directory and its durable target.
+
+        The entries of a removed directory return only if the directory does.
+        """
+        found = {name.entry for name in self.names}
+        returning: set[Hashable] = {name.durable for name in self.names}
+        while inside := {e for e, (folder, _) in pending.items() if folder in returning} - found:
+            found |= inside
+            returning = {pending[each][1] for each in inside}
+        return found
 
     def changes(self, mount: str = "") -> list[RolledBack]:
         """Return the changes, sorted by path. `mount` is the prefix of the paths of a volume."""
@@ -81,13 +128,27 @@ class Unsynced:
                 created.add(name.path)
             elif name.durable not in present:
                 found.append(RolledBack(path, FileChange.REMOVED))
-        written = set(self.written.values()) - created
-        found += [RolledBack(prefix + path, FileChange.WRITTEN) for path in written]
-        return sorted(found, key=lambda each: (each.path, each.change))
+        files = {e.path: e for e in (*self.written.values(), *(t.file for t in self.torn.values()))}
+        remainders = {each.file.path: str(each) for each in self.torn.values()}
+        found += [
+            RolledBack(prefix + path, FileChange.WRITTEN, remainder=remainders.get(path, ""))
+            for path in files.keys() - created
+        ]
+        return [
+            _with_extent(replace(each, outcome=self.outcome), files.get(each.path[len(prefix) :]))
+            for each in sorted(found, key=lambda each: (each.path, each.change))
+        ]
+
+
+def _with_extent(change: RolledBack, file: DirtyFile | None) -> RolledBack:
+    if file is None:
+        return change
+    grew, truncated = file.size > file.floor, file.floor < file.durable_size
+    return replace(change, sectors=len(file.sectors), grew=grew, truncated=truncated)
 
 
 def _targets(name: Name) -> list[Hashable]:
-    return [target for target in (name.durable, name.now) if target is not None]
+    return [target for target in (name.durable, name.now, name.successor) if target is not None]
 
 
 def with_changes(

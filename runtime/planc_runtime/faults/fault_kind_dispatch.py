@@ -68,8 +68,9 @@ async def _apply(
             )
         case "lose_unsynced":
             pattern = targets.amounts.get("pattern")
+            chosen = host_faults.choose_outcome(fault.kind, targets.amounts, topology, rng)
             return await process_faults.on_each(
-                nodes, partial(process_faults.lose_unsynced, topology=topology, pattern=pattern)
+                nodes, lambda node: process_faults.lose_unsynced(node, topology, pattern, chosen)
             )
         case "hang_up":
             from planc_runtime.faults.hang_ups import hang_up

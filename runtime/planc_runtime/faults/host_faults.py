@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from random import Random
 from typing import Any
 
-from planc_runtime.errors import NotSupported
+from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.file_damage import DAMAGES
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
@@ -15,9 +16,12 @@ from planc_runtime.interfaces.backend import (
     HasClocks,
     HasDisks,
     HasNames,
+    HasPartialOutcomes,
     HasResources,
 )
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
+from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome, list_outcomes, parse_outcome
+from planc_vocabulary.faults import FAULTS
 
 CLOCKS = frozenset({"skew", "jump", "drift"})
 DISKS = frozenset({"fill_disk", "slow_disk", "fail_fsync"})
@@ -37,7 +41,8 @@ async def apply_host_fault(
     if kind in CLOCKS and isinstance(world, HasClocks):
         return await world.set_clock(name, clock_rule(kind, amounts))
     if kind in DISKS and isinstance(world, HasDisks):
-        return await world.set_disk(name, disk_rule(kind, amounts))
+        rule, chosen = disk_rule(kind, amounts), choose_outcome(kind, amounts, topology, rng)
+        return await world.set_disk(name, replace(rule, outcome=chosen.outcome) if chosen else rule)
     if kind in RESOURCES and isinstance(world, HasResources):
         return await world.set_resources(name, resource_rule(kind, amounts))
     if kind == "fail_names" and isinstance(world, HasNames):
@@ -49,6 +54,21 @@ async def apply_host_fault(
         damage = DAMAGES[kind]
         return CallbackHandle(await world.damage_files(name, str(amounts["pattern"]), damage, rng))
     raise NotSupported(world.name, kind.replace("_", " "))
+
+
+def choose_outcome(
+    kind: str, amounts: dict[str, Any], topology: FaultTopology, rng: Random
+) -> ChosenOutcome | None:
+    """Return the partial outcome of a disk fault, if it has one. A random one gets its number."""
+    if (text := amounts.get("outcome")) is None:
+        return None
+    if (chosen := parse_outcome(kind, str(text))) is None:
+        raise CannotRun(f"`{FAULTS[kind].form}` has no outcome `{text}`", help=list_outcomes(kind))
+    if not isinstance(topology.world, HasPartialOutcomes):
+        raise NotSupported(topology.world.name, f'give a disk fault the outcome "{chosen}"')
+    if chosen == ChosenOutcome(DiskOutcome.RANDOM):
+        return chosen._replace(number=rng.randrange(1_000_000))
+    return chosen
 
 
 def clock_rule(kind: str, amounts: dict[str, Any]) -> ClockRule:

@@ -15,10 +15,12 @@ from planc_runtime.interfaces.backend import (
     CrashesChildren,
     FaultHandle,
     HasDisks,
+    HasPartialOutcomes,
     SendsSignals,
 )
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, skipped
 from planc_runtime.interfaces.node import NodeState
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 UP = frozenset({NodeState.RUNNING, NodeState.PAUSED})
 _EXIT_POLL, _EXIT_POLLS = 0.02, 25
@@ -65,7 +67,10 @@ async def start(node: FaultTarget) -> FaultHandle:
 
 
 async def lose_unsynced(
-    node: FaultTarget, topology: FaultTopology, pattern: str | None = None
+    node: FaultTarget,
+    topology: FaultTopology,
+    pattern: str | None = None,
+    chosen: ChosenOutcome | None = None,
 ) -> FaultHandle:
     """Cut a node's power, which discards its unsynced writes, or those in some files.
 
@@ -74,7 +79,10 @@ async def lose_unsynced(
     world = topology.world
     if not isinstance(world, HasDisks):
         raise NotSupported(world.name, "lose unsynced writes")
-    if pattern is None:
+    if chosen is not None:
+        assert isinstance(world, HasPartialOutcomes)
+        lose = partial(world.lose_unsynced_partly, node.machine, pattern and str(pattern), chosen)
+    elif pattern is None:
         lose = partial(world.lose_unsynced, node.machine)
     elif isinstance(world, ControlsWriteBack):
         lose = partial(world.lose_unsynced_in, node.machine, str(pattern))

@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import Any, Protocol, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, runtime_checkable
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
@@ -31,6 +31,9 @@ from planc_runtime.interfaces.fault_rules import (
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.simulator_versions import CURRENT
+
+if TYPE_CHECKING:
+    from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 T = TypeVar("T")
 
@@ -316,6 +319,16 @@ class ControlsWriteBack(Protocol):
 
     async def flush_disk(self, node: str) -> None:
         """Make all changes to a node's disk durable, as sync(2) does. The node may be down."""
+
+
+@runtime_checkable
+class HasPartialOutcomes(Protocol):
+    """The disk faults with `with`. Such a world also obeys `DiskRule.outcome`."""
+
+    async def lose_unsynced_partly(
+        self, node: str, pattern: str | None, chosen: ChosenOutcome
+    ) -> Evidence:
+        """Like `ControlsWriteBack.lose_unsynced_in`, but keep what the outcome selects."""
 
 
 Damage = Callable[[int, Random], int | None]

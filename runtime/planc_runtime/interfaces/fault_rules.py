@@ -6,8 +6,13 @@ are in seconds, probabilities in 0..1, rates in bits per second, and sizes in by
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from planc_vocabulary.disk_outcomes import DiskOutcome
 
 Pairs = frozenset[tuple[str, str]]
 """Ordered pairs of node names (from, to). A two-way fault lists both directions."""
@@ -57,6 +62,10 @@ class DiskRule:
     """Added to every fsync and fdatasync."""
     fail_sync: bool = False
     """fsync and fdatasync fail with EIO and sync nothing."""
+    outcome: DiskOutcome | None = None
+    """Limits `full` or `fail_sync` to one call, or makes a short write precede `full`."""
+    serial: int = field(default_factory=itertools.count().__next__, compare=False, repr=False)
+    """Tells equal rules apart, because each has its outcome once."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -182,9 +182,9 @@ def drift(t: Expr, by: Any, seconds: Any = None) -> Action:
     return _on_nodes("drift", t, seconds, by=by)
 
 
-def fill_disk(t: Expr, seconds: Any = None) -> Action:
+def fill_disk(t: Expr, seconds: Any = None, outcome: Any = None) -> Action:
     """Fill the disks of nodes."""
-    return _on_nodes("fill_disk", t, seconds)
+    return _on_nodes("fill_disk", t, seconds, **_given(outcome=outcome))
 
 
 def slow_disk(t: Expr, by: Any, jitter: Any = 0.0, seconds: Any = None) -> Action:
@@ -192,18 +192,21 @@ def slow_disk(t: Expr, by: Any, jitter: Any = 0.0, seconds: Any = None) -> Actio
     return _on_nodes("slow_disk", t, seconds, by=by, jitter=jitter)
 
 
-def fail_fsync(t: Expr, seconds: Any = None) -> Action:
+def fail_fsync(t: Expr, seconds: Any = None, outcome: Any = None) -> Action:
     """Make fsync fail."""
-    return _on_nodes("fail_fsync", t, seconds)
+    return _on_nodes("fail_fsync", t, seconds, **_given(outcome=outcome))
 
 
-def lose_unsynced(t: Expr, seconds: Any = None, pattern: Any = None) -> Action:
+def lose_unsynced(t: Expr, seconds: Any = None, pattern: Any = None, outcome: Any = None) -> Action:
     """Simulate a power loss, which discards unsynced data. Healing restarts the nodes.
 
-    With `pattern`, only the files that match lose data.
+    With `pattern`, only the files that match lose data. With `outcome`, a part of it survives.
     """
-    files = {} if pattern is None else {"pattern": pattern}
-    return _on_nodes("lose_unsynced", t, seconds, **files)
+    return _on_nodes("lose_unsynced", t, seconds, **_given(pattern=pattern, outcome=outcome))
+
+
+def _given(**options: Any) -> dict[str, Any]:
+    return {name: value for name, value in options.items() if value is not None}
 
 
 def exhaust_files(t: Expr, seconds: Any = None) -> Action:
@@ -232,7 +235,8 @@ def inject(
     links = waiting.pop(0) if "links" in slots else None
     targets = tuple(waiting.pop(0) for slot in slots if slot == "nodes")
     amounts = (slot for slot in slots if slot not in ("pattern", "links", "nodes"))
-    given.update(zip(amounts, waiting, strict=True))
+    if waiting or "outcome" not in slots:
+        given.update(zip(amounts, waiting, strict=True))
     return Fault(kind, targets, links, given, seconds, every, caller_location())
 
 

@@ -59,7 +59,7 @@ def _values(fault: Fault) -> Callable[[str], str]:
                 return next(waiting, "")
             case "links":
                 return fault.links.describe() if fault.links else ""
-            case "pattern" if slot not in given:
+            case "pattern" | "outcome" if slot not in given:
                 return ""
             case "delay" | "by":
                 return shown[slot](given[slot]) + jitter

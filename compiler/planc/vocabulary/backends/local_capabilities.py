@@ -49,7 +49,7 @@ _WATCHED_FILES = {
     ),
     "lose_unsynced": approximate(
         "every write is journaled (seccomp) and rolled back when the node is down; libaio and "
-        "mappings above 64 MiB are not tracked and make the fault indeterminate"
+        "mappings with over 64 MiB of data are not tracked and make the fault indeterminate"
     ),
     "at_step": exact(
         "file calls, sends and reads are intercepted with seccomp, and the call waits for the fault"

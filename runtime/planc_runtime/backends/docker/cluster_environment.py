@@ -67,6 +67,7 @@ from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.network import TESTER
 from planc_runtime.linux.process.child_crash_evidence import confirm_crash
 from planc_runtime.linux.process.procfs import Process
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.io_steps import AT_STEP
 
 _FIRST_PORT = 20000
@@ -328,11 +329,16 @@ class DockerWorld(WatchedWorld):
         self._instrumentation.flush(node)
 
     async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
+        return await self.lose_unsynced_partly(node, pattern, None)
+
+    async def lose_unsynced_partly(
+        self, node: str, pattern: str | None, chosen: ChosenOutcome | None
+    ) -> Evidence:
         self._require("lose_unsynced")
         running = [other for other in self._nodes.values() if other.incarnation is not None]
         in_use = [folder.resolve() for other in running for folder in other.volumes().values()]
         stores = self._instrumentation.stores(node)
-        return await self._faults.cut_power(self._nodes[node], stores, in_use, pattern)
+        return await self._faults.cut_power(self._nodes[node], stores, in_use, pattern, chosen)
 
     def set_names(
         self,

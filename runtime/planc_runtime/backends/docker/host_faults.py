@@ -17,6 +17,7 @@ from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import roll_back_all
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 SendState = Callable[[int, State], Awaitable[State]]
 
@@ -68,6 +69,7 @@ class DockerHostFaults:
         stores: Mapping[Path, Path],
         in_use: Sequence[Path],
         pattern: str | None,
+        chosen: ChosenOutcome | None,
     ) -> Evidence:
         """Discard the unsynced writes of a node that is down.
 
@@ -80,7 +82,9 @@ class DockerHostFaults:
             )
         mounts = {folder.resolve(): point for point, folder in node.volumes().items()}
         mounts.pop(node.placement.data.resolve(), None)
-        loss = await node.files.access.in_thread(roll_back_all, stores, in_use, pattern, mounts)
+        loss = await node.files.access.in_thread(
+            roll_back_all, stores, in_use, pattern, mounts, chosen
+        )
         evidence = readback_evidence.power_cut(name, loss)
         if loss is not None and not loss.seen:
             advice = "only its volumes and its data directory lose writes"

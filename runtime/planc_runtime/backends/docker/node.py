@@ -103,7 +103,7 @@ class DockerNode:
         """The number of active pauses."""
         self.final_counters: dict[Hashable, State] = {}
         """The final effect counters of past incarnations."""
-        self.host_rules = ActiveRules()
+        self.host_rules = ActiveRules(self.final_counters.values)
         """The active faults of the node's host, which persist across incarnations."""
 
     @property

@@ -47,6 +47,7 @@ from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.process.server_children import ServerChildren
 from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import SupervisorClient
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.io_steps import AT_STEP
 
 ON_ANY_NETWORK = frozenset(
@@ -225,8 +226,15 @@ class LocalWorld(WatchedWorld):
         await self._nodes[node].record_sync(None)
 
     async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
+        return await self.lose_unsynced_partly(node, pattern, None)
+
+    async def lose_unsynced_partly(
+        self, node: str, pattern: str | None, chosen: ChosenOutcome | None
+    ) -> Evidence:
         self._require("lose_unsynced")
-        return await self._host_faults.cut_power(self._nodes[node], self._store(node), pattern)
+        return await self._host_faults.cut_power(
+            self._nodes[node], self._store(node), pattern, chosen
+        )
 
     def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
         """Return the calls that a node's supervisor must intercept, or None if no fault needs any.

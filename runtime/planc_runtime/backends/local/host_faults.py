@@ -18,6 +18,7 @@ from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import roll_back
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 if TYPE_CHECKING:
     from planc_runtime.backends.local.node import LocalNode
@@ -94,14 +95,16 @@ class LocalHostFaults:
 
         return await inject(node.host_rules.resources, rule, begin, end)
 
-    async def cut_power(self, node: LocalNode, store: Path, pattern: str | None) -> Evidence:
+    async def cut_power(
+        self, node: LocalNode, store: Path, pattern: str | None, chosen: ChosenOutcome | None
+    ) -> Evidence:
         """Discard the unsynced writes of a node that is down."""
         name = node.placement.name
         if node.incarnation is not None:
             return skipped(
                 f"{name} is running; only a node that is down can lose its unsynced writes"
             )
-        loss = await asyncio.to_thread(roll_back, node.placement.data, store, pattern)
+        loss = await asyncio.to_thread(roll_back, node.placement.data, store, pattern, "", chosen)
         return readback_evidence.power_cut(name, loss)
 
     async def flip_bits(self, node: LocalNode, pattern: str, count: int) -> Evidence:

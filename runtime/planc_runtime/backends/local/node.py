@@ -53,7 +53,9 @@ class LocalNode:
         self._starting = asyncio.Lock()
         self.pauses = 0
         """The number of active pauses."""
-        self.host_rules = ActiveRules()
+        self.host_rules = ActiveRules(
+            lambda: (each.ended.result().syncs for each in self.incarnations if each.ended.done())
+        )
         """The active faults of the node's host, which persist across incarnations."""
 
     @property

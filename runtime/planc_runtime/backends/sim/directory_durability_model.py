@@ -9,8 +9,17 @@ import contextlib
 import shutil
 from dataclasses import dataclass
 
+from planc_runtime.backends.sim.file_content import Content
 from planc_runtime.backends.sim.file_durability_model import File
-from planc_runtime.backends.sim.real_filesystem import REAL_OPEN, Key, key_of, real, status, tree
+from planc_runtime.backends.sim.real_filesystem import (
+    REAL_OPEN,
+    Key,
+    key_of,
+    real,
+    status,
+    store,
+    tree,
+)
 
 
 class Folder:
@@ -33,6 +42,8 @@ class Difference:
 
     durable: Inode | None
     now: Inode | None
+    successor: Inode | None = None
+    """See `unsynced_changes.Name`."""
 
 
 class Entries:
@@ -44,6 +55,10 @@ class Entries:
         difference.now = after
         if difference.durable == after:
             del self.pending[entry]
+        if before is not None and after not in (None, before):
+            for each in self.pending.values():
+                if before in (each.durable, each.successor):
+                    each.successor = after
         for inode in (before, after):
             if isinstance(inode, File):
                 inode.renamed = True
@@ -77,7 +92,7 @@ class Entries:
 
     def _retire(self, inode: Inode) -> None:
         for entry in [entry for entry, each in self.pending.items() if each.durable is inode]:
-            self.pending[entry].durable = None
+            self.pending[entry].durable = self.pending[entry].successor = None
             if self.pending[entry].now is None:
                 del self.pending[entry]
 
@@ -118,7 +133,7 @@ def _make(inode: File | Folder, path: str, inodes: Inodes) -> str:
         real.mkdir(path)
     else:
         with REAL_OPEN(path, "xb") as stream:
-            stream.write(inode.durable)
+            store(stream.fileno(), inode.durable, Content())
         real.chmod(path, inode.mode)
     inodes[key_of(real.stat(path))] = inode
     return path

@@ -25,8 +25,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import BinaryIO
+from typing import BinaryIO, NoReturn
 
+from planc_runtime.backend_support.disk_errors import DiskErrors, error_state
 from planc_runtime.backend_support.file_damage import SizeChange, open_writable
 from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
 from planc_runtime.backends.sim.directory_durability_model import (
@@ -38,7 +39,8 @@ from planc_runtime.backends.sim.directory_durability_model import (
     Symlink,
     locate,
 )
-from planc_runtime.backends.sim.file_durability_model import PAGE, File
+from planc_runtime.backends.sim.file_content import Content
+from planc_runtime.backends.sim.file_durability_model import File
 from planc_runtime.backends.sim.real_filesystem import (
     REAL_OPEN,
     Key,
@@ -49,9 +51,11 @@ from planc_runtime.backends.sim.real_filesystem import (
     real,
     resolved,
     status,
+    store,
     tree,
 )
 from planc_runtime.interfaces.fault_rules import DiskRule
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.rolled_back import RolledBack, matches
 
 
@@ -83,7 +87,9 @@ class Disk:
         """Descriptions of node behaviour that makes the result of a power loss unknown."""
         self.external: set[Key] = set()
         """Files that the scenario has opened for writing since the node last started."""
-        self.full = self.fails_sync = False
+        self.errors = DiskErrors()
+        self.is_write_held = False
+        """True during a write that a trigger has chosen as the short one."""
         self.delay = 0.0
         self._rules: list[DiskRule] = []
         self._inodes: Inodes = {}
@@ -110,15 +116,27 @@ class Disk:
         self._merge()
 
     def _merge(self) -> None:
-        self.full = any(rule.full for rule in self._rules)
-        self.fails_sync = any(rule.fail_sync for rule in self._rules)
+        self.errors.set(error_state(self._rules))
         self.delay = sum(rule.delay for rule in self._rules)
 
     def require_space(self, end: int, size: int) -> None:
         """Raise ENOSPC when a write up to `end` would grow a file on a full disk."""
-        if self.full and end > size:
-            self.counts["refused"] += 1
-            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        if self.is_write_held or (end > size and self.errors.refuses_space):
+            self.refuse()
+
+    def refuse(self) -> NoReturn:
+        self.is_write_held = False
+        self.counts["refused"] += 1
+        self.errors.write_refused()
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    def shorten(self, low: int, high: int, size: int) -> int | None:
+        """Return the length that fits, if this write is to be short."""
+        if length := self.errors.short_length(low, high, size, is_held=self.is_write_held):
+            self.is_write_held = False
+            self.counts["shortened"] += 1
+            self.errors.write_shortened()
+        return length
 
     # The following methods record the calls of programs.
 
@@ -142,7 +160,7 @@ class Disk:
             if not trusted and self._changed_unseen(found):
                 self._written_unseen(resolved(path))
             with self.rereading():
-                durable = bytearray(content(path))
+                durable = content(path)
                 file = self._inodes[key] = File(durable, stat.S_IMODE(found.st_mode))
         elif key in self.external:
             file.reread(0)
@@ -157,7 +175,7 @@ class Disk:
         self._reuse(found)
         if not self.holds(path):
             return None
-        file = File(bytearray(), stat.S_IMODE(found.st_mode), unsynced=True)
+        file = File(Content(), stat.S_IMODE(found.st_mode), unsynced=True)
         self._inodes[key_of(found)] = file
         if found.st_nlink and (entry := self._entry(path)) is not None:
             self._entries.changed(entry, None, file)
@@ -319,7 +337,9 @@ class Disk:
 
     # The following methods damage the stored data.
 
-    def lose_unsynced(self, pattern: str | None = None) -> Loss:
+    def lose_unsynced(
+        self, pattern: str | None = None, chosen: ChosenOutcome | None = None
+    ) -> Loss:
         """Reset the data directory, or the files that match, to what a power loss would leave."""
         self._adopt_external()
         unsynced, matched = self._unsynced(), True
@@ -328,22 +348,24 @@ class Disk:
             unsynced = unsynced.limited_to(pattern)
             present = (os.path.relpath(path, self.root) for path, _ in tree(self.root))
             matched = bool(unsynced.names) or any(matches(path, pattern) for path in present)
+        if chosen is not None:
+            unsynced = unsynced.partly(chosen)
+        if pattern is not None or chosen is not None:
             self._keep_all_but(unsynced)
         kept -= len(unsynced.targets)
-        losses = []
+        losses = [each.lost_bytes for each in unsynced.torn.values()]
         for file, path in self._files():
             cached = content(path)
             if file.unsynced or file.mapped or file.dropped:
-                losses.append(_bytes_after_common_prefix(cached, file.durable))
+                losses.append(cached.size - cached.common_prefix(file.durable))
             elif cached != file.durable:
                 self._written_unseen(path)
         names = len(self._entries.pending)
         self._entries.restore(self.root, self._inodes)
         for file, path in self._files():
-            if content(path) != file.durable:
+            if (cached := content(path)) != file.durable:
                 with self._injecting(path) as stream:
-                    stream.write(file.durable)
-                    stream.truncate()
+                    store(stream.fileno(), file.durable, cached)
             file.reset()
         self._take_stamps()
         self._adopt_external()
@@ -358,24 +380,38 @@ class Disk:
 
         return Unsynced(
             [
-                Name(entry, relative(*entry), each.durable, each.now)
+                Name(
+                    entry,
+                    relative(*entry),
+                    each.durable,
+                    each.now,
+                    each.successor,
+                    Folder in (type(each.durable), type(each.now)),
+                )
                 for entry, each in self._entries.pending.items()
                 if entry[0] in paths
             ],
-            {file: relative(file) for file, path in self._files() if content(path) != file.durable},
+            {
+                file: file.compared_with(cached, relative(file))
+                for file, path in self._files()
+                if (cached := content(path)) != file.durable
+            },
         )
 
     def _keep_all_but(self, lost: Unsynced) -> None:
         """Make every other change durable, as if the kernel had written it back in time."""
-        entries, targets = lost.entries, lost.targets
         pending = self._entries.pending
-        # The entries of a removed folder return only if the folder does.
-        removed = {each.durable for entry, each in pending.items() if entry in entries}
-        for entry in [each for each in pending if each not in entries and each[0] not in removed]:
+        restored = lost.entries_to_restore({e: (e[0], pending[e].durable) for e in pending})
+        for entry in pending.keys() - restored:
             del pending[entry]
         for file, path in self._files():
-            if file not in targets:
-                file.durable[:] = content(path)
+            if file in lost.torn:
+                if not (file.unsynced or file.mapped or file.dropped):
+                    self._written_unseen(path)
+                with self._injecting(path) as stream:
+                    lost.torn[file].apply(stream.fileno(), file.durable.read)
+            if file not in lost.written:
+                file.durable = content(path)
                 file.reset()
 
     def flip_bits(self, glob: str, count: int, draw: random.Random) -> list[tuple[str, int]]:
@@ -413,8 +449,8 @@ class Disk:
             stream.write(bytes([changed]))
         if (file := self._injected(path)) is not None:
             file.forget_writes()
-            if bit // 8 < len(file.durable):
-                file.durable[bit // 8] ^= 1 << bit % 8
+            if (at := bit // 8) < file.durable.size:
+                file.durable.write(at, bytes([file.durable.read(at, at + 1)[0] ^ 1 << bit % 8]))
 
     @contextmanager
     def _injecting(self, path: str) -> Iterator[BinaryIO]:
@@ -433,15 +469,3 @@ class Disk:
 
 def _stamp(found: os.stat_result) -> tuple[int, int]:
     return found.st_size, found.st_mtime_ns
-
-
-def _bytes_after_common_prefix(cached: bytes, durable: bytearray) -> int:
-    """Return the number of cached bytes after the prefix that agrees with the medium."""
-    prefix, limit = 0, min(len(cached), len(durable))
-    for step in (PAGE, 1):
-        while (
-            prefix + step <= limit
-            and cached[prefix : prefix + step] == durable[prefix : prefix + step]
-        ):
-            prefix += step
-    return len(cached) - prefix

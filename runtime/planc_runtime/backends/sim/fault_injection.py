@@ -32,6 +32,7 @@ from planc_runtime.interfaces.fault_rules import (
     Ports,
     ResourceRule,
 )
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.platform_support import ON_LOCAL
 
 if TYPE_CHECKING:
@@ -182,12 +183,17 @@ class FaultMixin:
         self._known(node).host.disk.sync_all()
 
     async def lose_unsynced_in(self, node: str, pattern: str | None) -> Evidence:
+        return await self.lose_unsynced_partly(node, pattern, None)
+
+    async def lose_unsynced_partly(
+        self, node: str, pattern: str | None, chosen: ChosenOutcome | None
+    ) -> Evidence:
         target = self._known(node)
         if target.running is not None:
             return skipped(
                 f"{node} is running; only a node that is down can lose its unsynced writes"
             )
-        lost = target.host.disk.lose_unsynced(pattern)
+        lost = target.host.disk.lose_unsynced(pattern, chosen)
         if target.host.disk.unmodelled and self.loop.behaviour.strict_files:
             reasons = "; ".join(target.host.disk.unmodelled[:_MAX_SHOWN])
             refusal = NotSupported(
@@ -308,6 +314,8 @@ def _qualify_evidence(disk: Disk, proof: Evidence) -> Evidence:
 
 
 def _describe_disk_rule(rule: DiskRule) -> str:
+    if rule.outcome is not None:
+        return fault_effect_reports.describe_single_error(rule)
     parts = [
         "it is full" if rule.full else "",
         f"every sync takes {rule.delay * 1000:g} ms longer" if rule.delay else "",

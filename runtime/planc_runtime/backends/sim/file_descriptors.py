@@ -99,20 +99,33 @@ class Descriptor:
             with self.disk.rereading():
                 self.file.fail_sync(self.number, self.size())
 
-    def require_space(self, length: int, offset: int | None = None) -> None:
-        """Raise ENOSPC where a write would grow the file; None is the descriptor's own offset."""
-        if not self.disk.full or not stat.S_ISREG(self.mode):
-            return
+    def fitting(self, data: Any, offset: int | None = None) -> Any:
+        """Return the data of a write, or the part of it that fits. Raises ENOSPC."""
+        if not self.disk.errors.affects_writes:
+            return data
+        view = memoryview(data)
+        length = self.require_space(view.nbytes, offset, is_divisible=True)
+        return data if length == view.nbytes else view.tobytes()[:length]
+
+    def require_space(
+        self, length: int, offset: int | None = None, *, is_divisible: bool = False
+    ) -> int:
+        """Return the length that fits, or raise ENOSPC. None is the descriptor's own offset."""
+        if not self.disk.errors.affects_writes or not stat.S_ISREG(self.mode):
+            return length
         size = self.size()
         if offset is None:
             offset = real.lseek(self.number, 0, os.SEEK_CUR)
         if self.appends and self.process.loop.behaviour.strict_files:
             offset = size
+        if is_divisible and (part := self.disk.shorten(offset, offset + length, size)):
+            return part
         try:
             self.disk.require_space(offset + length, size)
         except OSError:
             blocking_retry_loops.denied(self.process)
             raise
+        return length
 
     def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
         """Record that `count` bytes were written, at an offset or up to the descriptor's own."""
@@ -153,7 +166,8 @@ def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) 
     if disk.delay:
         disk.counts["delayed"] += 1
         process.occupy(disk.delay)
-    if disk.fails_sync:
+    if disk.errors.fails_sync:
+        disk.errors.sync_failed()
         disk.counts["failed"] += 1
         on_failure()
         blocking_retry_loops.denied(process)
@@ -261,9 +275,9 @@ class NodeFile(io.FileIO):
         descriptor = self._descriptor
         if descriptor.process.dead:
             return memoryview(data).nbytes
-        if descriptor.disk.full:
+        if descriptor.disk.errors.affects_writes:
             offset = descriptor.size() if "a" in self.mode else None
-            descriptor.require_space(memoryview(data).nbytes, offset)
+            data = descriptor.fitting(data, offset)
         count = super().write(data)
         descriptor.wrote(count, data)
         return count

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from planc_runtime.backend_support.sparse_files import PAGE
+from planc_runtime.backend_support.torn_writes import DirtyFile, changed_sectors
+from planc_runtime.backends.sim.file_content import Content
 from planc_runtime.backends.sim.real_filesystem import content
 
-PAGE = 4096
-"""The unit in which Linux writes a file back, and in which it drops data after an error."""
 MAX_UNSYNCED_BYTES = 1 << 20
 """Maximum bytes of unsynced writes that are kept in memory per file."""
 
@@ -20,7 +21,7 @@ MAX_UNSYNCED_BYTES = 1 << 20
 class File:
     """A file that a node has changed. Like an inode, it is the same object under every name."""
 
-    durable: bytearray
+    durable: Content
     mode: int
     modified: float | None = None
     """Modification time by the host's clock, or None if no program has changed the file."""
@@ -41,7 +42,7 @@ class File:
     """The offset from which `_writes` is incomplete, so that a sync must reread the file."""
 
     def __post_init__(self) -> None:
-        self.size = self._floor = len(self.durable)
+        self.size = self._floor = self.durable.size
 
     def wrote(self, offset: int, data: bytes) -> None:
         """Record a write that has reached the page cache."""
@@ -60,8 +61,8 @@ class File:
         self.reread(min(start, self.size))
         self.size = max(self.size, end)
         if self.dropped:
-            for page in range(start // PAGE, -(-end // PAGE)):
-                self.dropped.pop(page, None)
+            written = range(start // PAGE, -(-end // PAGE))
+            self.dropped = {page: old for page, old in self.dropped.items() if page not in written}
 
     def truncated(self, size: int) -> None:
         self.reread(min(size, self.size))
@@ -86,30 +87,40 @@ class File:
             self.reread(0)
         if self._reread_from is None:
             for offset, data in self._writes:
-                self.durable[offset : offset + len(data)] = data
+                self.durable.write(offset, data)
         else:
             self.forget_writes()
-            start = min(self._reread_from, len(self.durable)) // PAGE * PAGE
-            self._write_back(start, bytearray(content(source, start)))
+            start = min(self._reread_from, self.durable.size) // PAGE * PAGE
+            self._write_back(start, content(source, start))
         self._clean(size)
 
-    def _write_back(self, start: int, cached: bytearray) -> None:
-        end = start + len(cached)
+    def _write_back(self, start: int, cached: Content) -> None:
+        end = max(start, cached.size)
         for page in [page for page in self.dropped if page * PAGE >= start]:
-            place = slice(page * PAGE - start, (page + 1) * PAGE - start)
-            if cached[place].rstrip(b"\0") == self.dropped[page]:
-                cached[place] = self._medium(page).ljust(len(cached[place]), b"\0")
+            if cached.page(page) == self.dropped[page]:
+                cached.set_page(page, self._medium(page)[: max(0, end - page * PAGE)])
             else:
                 del self.dropped[page]
         # The size on the medium grows only with the pages that reach it.
         last = (end - 1) // PAGE
         while last in self.dropped:
             end, last = max(last * PAGE, self._floor), last - 1
-        self.durable[start:] = cached
-        del self.durable[end:]
+        self.durable.shrink(start)
+        self.durable.pages.update(cached.pages)
+        self.durable.size = max(start, cached.size)
+        self.durable.shrink(end)
 
-    def _medium(self, page: int) -> bytearray:
-        return self.durable[page * PAGE : min((page + 1) * PAGE, self._floor)]
+    def _medium(self, page: int) -> bytes:
+        return self.durable.page(page)[: max(0, self._floor - page * PAGE)].rstrip(b"\0")
+
+    def compared_with(self, cached: Content, path: str) -> DirtyFile:
+        """Describe how the latest contents differ from the durable ones."""
+        durable, floor = self.durable, min(self._floor, cached.size)
+        chunks = (
+            (page * PAGE, durable.page(page), cached.page(page).ljust(PAGE, b"\0"))
+            for page in sorted(durable.pages.keys() | cached.pages.keys())
+        )
+        return DirtyFile(path, cached.size, durable.size, floor, [*changed_sectors(chunks, floor)])
 
     def fail_sync(self, source: int, size: int) -> None:
         """Drop the dirty pages, as Linux does: they stay readable, and no retry writes them."""
@@ -120,15 +131,14 @@ class File:
             return
         first = self._reread_from // PAGE
         cached = content(source, first * PAGE)
-        for page, at in enumerate(range(0, len(cached), PAGE), first):
-            data = cached[at : at + PAGE].rstrip(b"\0")
-            if data != self._medium(page).rstrip(b"\0"):
-                self.dropped[page] = data
+        for page in sorted({*cached.pages, *self.durable.numbers_from(first)}):
+            if page * PAGE < cached.size and cached.page(page) != self._medium(page):
+                self.dropped[page] = cached.page(page)
 
     def damaged(self, size: int) -> None:
         """Truncate the file in both the page cache and the medium."""
         self.forget_writes()
-        del self.durable[size:]
+        self.durable.shrink(size)
         self.size, self._floor = size, min(size, self._floor)
         self.dropped = {page: data for page, data in self.dropped.items() if page * PAGE < size}
 
@@ -136,10 +146,10 @@ class File:
         """Discard the page cache state, so that the file equals its durable contents."""
         self.dropped.clear()
         self.mapped = self.renamed = False
-        self._clean(len(self.durable))
+        self._clean(self.durable.size)
 
     def _clean(self, size: int) -> None:
-        self.size, self._floor = size, len(self.durable)
+        self.size, self._floor = size, self.durable.size
         self.unsynced = False
         self._writes.clear()
         self._room, self._reread_from = MAX_UNSYNCED_BYTES, None

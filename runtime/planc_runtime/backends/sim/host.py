@@ -42,7 +42,8 @@ class Host:
     @property
     def is_denying(self) -> bool:
         """True if an active fault makes system calls fail."""
-        return self.disk.full or self.disk.fails_sync or self.files_exhausted or not self.resolves
+        errors = self.disk.errors
+        return errors.full or errors.fails_sync or self.files_exhausted or not self.resolves
 
     @property
     def denials(self) -> int:

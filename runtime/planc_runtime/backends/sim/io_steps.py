@@ -6,9 +6,7 @@ of the simulation nested inside the call. If the node is killed meanwhile, the c
 
 from __future__ import annotations
 
-import errno
 import functools
-import os
 import sys
 from collections.abc import Callable
 from typing import TYPE_CHECKING, ParamSpec, TypeVar
@@ -80,6 +78,8 @@ class NodeSteps:
         self._watch = watch
         self._holds: list[Hold] = []
         self._waiting: list[SimThread | EventLoopWait] = []
+        self._undecided = 0
+        process.host.disk.errors.is_reserved = lambda: self._undecided > 0
         process.adopt(self)
 
     def make(self, attempt: Attempt | None, execute: Callable[[], T]) -> T:
@@ -93,13 +93,19 @@ class NodeSteps:
             return execute()
         self._holds.append(hold)
         hold.begin()
-        self._wait_while(lambda: not call.may_proceed)
+        self._undecided += 1
         try:
-            if call.is_refused:
-                process.host.disk.counts["refused"] += 1
-                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+            self._wait_while(lambda: not call.may_proceed)
+        finally:
+            self._undecided -= 1
+        disk = process.host.disk
+        try:
+            if call.is_refused and not (attempt.verb is Verb.WRITES and disk.errors.shortens):
+                disk.refuse()
+            disk.is_write_held = call.is_refused
             return execute()
         finally:
+            disk.is_write_held = False
             hold.executed(process.now())
             self._wait_while(lambda: call.is_frozen)
             self._holds.remove(hold)

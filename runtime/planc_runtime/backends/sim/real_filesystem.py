@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from types import SimpleNamespace
 from typing import Any
 
+from planc_runtime.backend_support.sparse_files import PAGE, nonzero_chunks
+from planc_runtime.backends.sim.file_content import Content
 from planc_vocabulary.system_calls import descriptors
 
 real: Any = SimpleNamespace(**vars(os))
@@ -46,19 +48,29 @@ def resolved(file: str | int) -> str:
     return path_of(file) if isinstance(file, int) else descriptors.resolved(file)
 
 
-def content(file: str | int, start: int = 0) -> bytes:
-    """Read a file by its path or descriptor, whose offset does not change."""
+def content(file: str | int, start: int = 0) -> Content:
+    """Read a file by its path or descriptor, whose offset does not change.
+
+    The bytes before `start` are left out, as if they were zeros.
+    """
     number = descriptors.reopen(file) if isinstance(file, int) else real.open(file, os.O_RDONLY)
     if number is None:
         raise Unreadable
     try:
-        parts = []
-        while part := real.pread(number, max(real.fstat(number).st_size - start, 1), start):
-            parts.append(part)
-            start += len(part)
-        return b"".join(parts)
+        found = Content(real.fstat(number).st_size)
+        for offset, chunk in nonzero_chunks(number, start, found.size):
+            found.write(offset, chunk)
+        return found
     finally:
         real.close(number)
+
+
+def store(number: int, wanted: Content, present: Content) -> None:
+    """Change the contents of an open file from `present` to `wanted`."""
+    real.ftruncate(number, wanted.size)
+    for page in sorted(wanted.pages.keys() | present.pages.keys()):
+        if (low := page * PAGE) < wanted.size and wanted.page(page) != present.page(page):
+            real.pwrite(number, wanted.read(low, min(low + PAGE, wanted.size)), low)
 
 
 def tree(root: str) -> Iterator[tuple[str, os.stat_result]]:

@@ -30,6 +30,8 @@ class UnsyncedNames:
         """
         self.paths: dict[Entry, str] = {}
         """The path of each entry when it was first changed."""
+        self.successors: dict[Identity, Identity | str] = {}
+        """The file that was renamed over each durable target. Text stands for a removed one."""
 
     def touch(self, path: str) -> None:
         """Record that an entry is about to be created, changed or removed."""
@@ -57,9 +59,22 @@ class UnsyncedNames:
 
     def replacing(self, old: str, new: str) -> None:
         """Record a rename, which removes an empty directory at its destination."""
-        folders = all((self.identity(path) or 0) < 0 for path in (old, new))
-        if folders and not f"{new}/".startswith(f"{old}/"):
+        moved, replaced = self.identity(old), self.identity(new)
+        if moved is None or replaced is None or moved == replaced:
+            return
+        self._pass_on(replaced, moved)
+        if replaced in self.durable.values():
+            self.successors[replaced] = moved
+        if max(moved, replaced) < 0 and not f"{new}/".startswith(f"{old}/"):
             self.removing_folder(new)
+
+    def reused(self, inode: int) -> None:
+        """Record that a new file has this number, which a removed file may have had."""
+        self.numbers += 1
+        self._pass_on(inode, f"removed {self.numbers}")
+
+    def _pass_on(self, old: Identity, new: Identity | str) -> None:
+        self.successors.update({key: new for key, each in self.successors.items() if each == old})
 
     def removing_folder(self, path: str) -> None:
         """Record that a directory may be removed, after which its inode can be reused."""
@@ -146,5 +161,6 @@ class UnsyncedNames:
     def _release(self, previous: Identity | None) -> None:
         """Remove the hard link to a file unless a durable entry still needs it."""
         if previous is not None and previous > 0 and previous not in self.durable.values():
+            self.successors.pop(previous, None)
             with contextlib.suppress(FileNotFoundError):
                 self.link_path(previous).unlink()

@@ -51,7 +51,7 @@ async def inject(
     rules.append(rule)
 
     async def undo() -> Evidence:
-        rules.remove(rule)
+        del rules[[each is rule for each in rules].index(True)]
         return await (end or begin)()
 
     try:

@@ -8,8 +8,10 @@ apply to every incarnation that starts while they are active.
 from __future__ import annotations
 
 import time
+from collections.abc import Callable, Iterable
 from typing import Any
 
+from planc_runtime.backend_support.disk_errors import error_state
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 
 State = dict[str, Any]
@@ -19,7 +21,9 @@ _RATE_SCALE = 1 << 32
 
 
 class ActiveRules:
-    def __init__(self) -> None:
+    def __init__(self, final_counters: Callable[[], Iterable[State]] = tuple) -> None:
+        self._final_counters = final_counters
+        """The counters of the incarnations that have ended, which name the rules they spent."""
         self.clocks: list[ClockRule] = []
         self.disks: list[DiskRule] = []
         self.resources: list[ResourceRule] = []
@@ -48,12 +52,12 @@ class ActiveRules:
         return {"what": "clock", "words": [self._base, round(self._drift * _RATE_SCALE), offset]}
 
     def disk(self) -> State:
-        return {
-            "what": "disk",
-            "delay": sum(rule.delay for rule in self.disks),
-            "fails": any(rule.fail_sync for rule in self.disks),
-            "full": any(rule.full for rule in self.disks),
-        }
+        state = error_state(self.disks)
+        if once := state.get("once"):
+            state["spent"] = [
+                rule for each in self._final_counters() for rule in once if rule in each
+            ]
+        return {"what": "disk", "delay": sum(rule.delay for rule in self.disks), **state}
 
     def files(self) -> State:
         return {"what": "files", "low": any(rule.files for rule in self.resources)}

@@ -19,6 +19,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple, NoReturn
 
+from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.host_faults import cpu_throttle, rlimits, wall_clock
 from planc_runtime.linux.host_faults.fsync_faults import SyncHandler
 from planc_runtime.linux.host_faults.rlimits import Limits
@@ -155,8 +156,9 @@ def _try_syncs(child: _Child) -> None:
     if child.listener is None:
         raise NoEffect(child.refusal)
     broker = SyscallBroker(child.listener)
-    syncs = SyncHandler(broker)
-    syncs.set(0.0, True)
+    errors = DiskErrors()
+    errors.set({"fails": True, "full": False})
+    syncs = SyncHandler(broker, errors)
     child.begin(b"sync")
     child.calls()
     broker.take()

@@ -1,7 +1,7 @@
 """Undo log of the file contents changed since the last fsync, used to simulate a power loss.
 
 For each changed file, it records the old size and saves overwritten bytes at the same offset in a
-file of the store. An append costs only a number.
+file of the store. An append costs only a number, and a hole stays a hole.
 
 As on Linux, a failed sync drops the dirty pages. Later syncs leave their old bytes in the store
 until the node writes to those pages again.
@@ -16,13 +16,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-_CHUNK = 1 << 20
-PAGE = 4096
+from planc_runtime.backend_support.sparse_files import (
+    PAGE,
+    Range,
+    data_chunks,
+    nonzero_chunks,
+    read_range,
+)
+
 END = 1 << 62
 """The upper end of the range that a truncation changes."""
-
-Range = tuple[int, int]
-"""A half-open byte range."""
 
 
 @dataclass(slots=True)
@@ -58,6 +61,16 @@ class DurableState:
         self.saved[first:last] = [(min(ends), max(ends))]
         return gaps
 
+    def undone(self, store: int, low: int, latest: bytes) -> bytes:
+        """Return the durable version of the bytes at an offset. `store` has the saved ones."""
+        old, high = bytearray(latest), low + len(latest)
+        first = bisect.bisect_right(self.saved, low, key=lambda piece: piece[1])
+        last = bisect.bisect_left(self.saved, high, key=lambda piece: piece[0])
+        for piece in self.saved[first:last]:
+            start, end = max(low, piece[0]), min(high, piece[1])
+            old[start - low : end - low] = read_range(store, start, end)
+        return bytes(old[: max(0, self.size - low)])
+
 
 class UnsyncedContents:
     """The unsynced changes of all files of one disk, by inode."""
@@ -72,7 +85,7 @@ class UnsyncedContents:
         if before is None:
             before = self.changed[now.st_ino] = DurableState(now.st_size)
         if gaps := before.missing(low, high):
-            copy(file, self.saved(now.st_ino), gaps)
+            _save(file, self.saved(now.st_ino), gaps)
         if high == END:
             before.floor = min(before.floor, low)
         self.dirtying(now.st_ino, low, high)
@@ -88,14 +101,15 @@ class UnsyncedContents:
         """Drop the pages of a file that differ from what the medium would hold."""
         if (before := self.changed.get(now.st_ino)) is None:
             return
-        dirty = {
-            page
-            for low, high in (*before.saved, (before.size, now.st_size))
-            for page in range(low // PAGE, -(-min(high, now.st_size) // PAGE))
-        }
+        with open(file, "rb", buffering=0) as opened:
+            dirty = {
+                page
+                for low, _, latest in self.versions(now.st_ino, opened.fileno())
+                for page in range(low // PAGE, -(-(low + len(latest)) // PAGE))
+            }
         for page in sorted(dirty - before.dropped):
             if gaps := before.missing(page * PAGE, (page + 1) * PAGE):
-                copy(file, self.saved(now.st_ino), gaps)
+                _save(file, self.saved(now.st_ino), gaps)
             cached = _read(file, page * PAGE, PAGE)
             if cached.rstrip(b"\0") != self._medium(now.st_ino, page).rstrip(b"\0"):
                 before.dropped.add(page)
@@ -124,20 +138,31 @@ class UnsyncedContents:
                 after.missing(page * PAGE, (page + 1) * PAGE)
                 os.pwrite(store, data.ljust(PAGE, b"\0"), page * PAGE)
 
-    def differs(self, inode: int, file: str) -> bool:
-        """Return whether a rollback would change a file. A mapped file is saved in any case."""
+    def versions(self, inode: int, descriptor: int) -> Iterator[tuple[int, bytes, bytes]]:
+        """Yield the offset, the durable and the latest bytes of the pages that may have changed."""
+        before, done = self.changed[inode], 0
+        with _writable(self.saved(inode)) as store:
+            size = os.fstat(descriptor).st_size
+            for first, last in (*before.saved, (before.size, size)):
+                start, done = max(done, first // PAGE * PAGE), min(size, -(-last // PAGE) * PAGE)
+                for low, high in data_chunks(start, done, descriptor, store):
+                    latest = read_range(descriptor, low, high)
+                    yield low, before.undone(store, low, latest), latest
+
+    def durable(self, inode: int, descriptor: int, low: int, high: int) -> bytes:
+        """Read a range of the durable contents of an open file."""
+        with _writable(self.saved(inode)) as store:
+            return self.changed[inode].undone(store, low, read_range(descriptor, low, high))
+
+    def restore(self, inode: int, descriptor: int) -> None:
+        """Roll an open file back."""
         before = self.changed[inode]
-        pieces = (
-            (start, min(_CHUNK, high - start))
-            for low, high in before.saved
-            for start in range(low, high, _CHUNK)
-        )
-        try:
-            return os.stat(file).st_size != before.size or any(
-                _read(file, *piece) != _read(self.saved(inode), *piece) for piece in pieces
-            )
-        except PermissionError:
-            return True
+        os.ftruncate(descriptor, before.size)
+        with _writable(self.saved(inode)) as store:
+            for first, last in before.saved:
+                for low, high in data_chunks(first, min(last, before.size), descriptor, store):
+                    if (old := read_range(store, low, high)) != read_range(descriptor, low, high):
+                        os.pwrite(descriptor, old, low)
 
     def forget(self, inode: int) -> None:
         if self.changed.pop(inode, None) is not None:
@@ -149,13 +174,12 @@ class UnsyncedContents:
         return self._store / f"{inode}.old"
 
 
-def copy(source: str | Path, target: str | Path, ranges: list[Range]) -> None:
-    """Copy ranges of a file to the same offsets in another file."""
+def _save(source: str, target: Path, ranges: list[Range]) -> None:
+    """Copy ranges of a file to the same offsets in another file, which has holes there."""
     with open(source, "rb", buffering=0) as old, _writable(target) as new:
         for low, high in ranges:
-            while low < high and (piece := os.pread(old.fileno(), min(high - low, _CHUNK), low)):
-                os.pwrite(new, piece, low)
-                low += len(piece)
+            for offset, chunk in nonzero_chunks(old.fileno(), low, high):
+                os.pwrite(new, chunk, offset)
 
 
 def _read(path: str | Path, offset: int, length: int) -> bytes:
@@ -165,7 +189,7 @@ def _read(path: str | Path, offset: int, length: int) -> bytes:
 
 @contextlib.contextmanager
 def _writable(path: str | Path) -> Iterator[int]:
-    handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    handle = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     try:
         yield handle
     finally:

@@ -13,6 +13,7 @@ import heapq
 import time
 from collections.abc import Callable
 
+from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
@@ -21,7 +22,7 @@ from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 class SyncHandler:
     """The handler for the sync calls of one incarnation."""
 
-    def __init__(self, broker: SyscallBroker) -> None:
+    def __init__(self, broker: SyscallBroker, errors: DiskErrors) -> None:
         self._broker = broker
         self.on_sync: Callable[[Call], None] = lambda call: None
         """Called for a sync that is about to execute."""
@@ -29,7 +30,7 @@ class SyncHandler:
         """Called for a sync that is about to fail."""
         broker.handle(syscall_sets.SYNCS, self._admit)
         self._delay = 0.0
-        self._fails = False
+        self._errors = errors
         self._waiting: list[tuple[float, int]] = []
         """A heap of (due time, thread)."""
         self._calls: dict[int, tuple[Call, float]] = {}
@@ -38,12 +39,12 @@ class SyncHandler:
         self.delayed = 0
         self.failed = 0
 
-    def set(self, delay: float, fails: bool) -> None:
-        """Set the delay and failure of future calls, and release all pending calls.
+    def set(self, delay: float) -> None:
+        """Set the delay of future calls, and release all pending calls.
 
         No part of a fault may remain after it is healed.
         """
-        self._delay, self._fails = delay, fails
+        self._delay = delay
         for thread in list(self._calls):
             self.delayed += self._finish(thread)
         self._waiting.clear()
@@ -85,11 +86,14 @@ class SyncHandler:
         return self._respond(call)
 
     def _respond(self, call: Call) -> bool:
+        fails = self._errors.fails_sync
         with contextlib.suppress(OSError):
             # The callback raises if the caller has exited.
-            (self.on_failure if self._fails else self.on_sync)(call)
-        answered = self._broker.respond(call, errno.EIO if self._fails else 0)
-        self.failed += answered and self._fails
+            (self.on_failure if fails else self.on_sync)(call)
+        answered = self._broker.respond(call, errno.EIO if fails else 0)
+        if answered and fails:
+            self.failed += 1
+            self._errors.sync_failed()
         return answered
 
 

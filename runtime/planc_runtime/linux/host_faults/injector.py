@@ -15,6 +15,7 @@ import selectors
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.host_faults import command_syncs, rlimits
 from planc_runtime.linux.host_faults.command_syncs import RecordSync
 from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
@@ -45,6 +46,7 @@ class HostFaultInjector:
         init.
         """
         self._broker: SyscallBroker | None = None
+        self._errors = DiskErrors()
         self._syncs: SyncHandler | None = None
         self._writes: WriteInterceptor | None = None
         self._free_space: FreeSpaceHandler | None = None
@@ -69,7 +71,7 @@ class HostFaultInjector:
         "steps", the node's I/O steps are reported to a `RemoteStepWatch`.
         """
         self._broker = SyscallBroker(listener)
-        self._syncs = SyncHandler(self._broker)
+        self._syncs = SyncHandler(self._broker, self._errors)
         self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
         if files is not None and "data" in files:
             stores = {files["data"]: files["store"], **files.get("volumes", {})}
@@ -79,16 +81,17 @@ class HostFaultInjector:
             }
             self._journals = [journal for journal in disks.values() if journal is not None]
             container = ContainerPaths(files["mounts"]) if "mounts" in files else None
-            self._writes = WriteInterceptor(self._broker, disks, container)
-            self._free_space = FreeSpaceHandler(self._broker, disks, container)
+            self._writes = WriteInterceptor(self._broker, self._errors, disks, container)
+            self._free_space = FreeSpaceHandler(self._broker, self._errors, disks, container)
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync
             if "steps" in files:
                 from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
 
                 self._steps = StepInterceptor(
-                    self._broker, files["steps"], disks, files.get("mounts")
+                    self._broker, files["steps"], disks, files.get("mounts"), self._writes.refuse
                 )
+                self._errors.is_reserved = self._steps.is_holding
                 self._selector.register(self._steps, selectors.EVENT_READ)
         self._rlimit_hits.memory = self._memory_limited
         if self._first_disk is not None:
@@ -168,7 +171,8 @@ class HostFaultInjector:
             affected["delayed"] = self._syncs.delayed
             affected["failed"] = self._syncs.failed
             affected["refused"] = 0 if self._writes is None else self._writes.refused
-            affected["refused"] += 0 if self._steps is None else self._steps.refused
+            affected["shortened"] = 0 if self._writes is None else self._writes.shortened
+            affected.update(dict.fromkeys(self._errors.spent, 1))
             affected["asked"] = 0 if self._free_space is None else self._free_space.asked
         if self._rlimit_hits is not None:
             affected.update(self._rlimit_hits.counts())
@@ -198,9 +202,8 @@ class HostFaultInjector:
         if self._syncs is None:
             self._first_disk = state
         else:
-            self._syncs.set(state["delay"], state["fails"])
-            if self._writes is not None and self._free_space is not None:
-                self._writes.full = self._free_space.full = state["full"]
+            self._errors.set(state)
+            self._syncs.set(state["delay"])
         return {}
 
     def _apply_sync(self, state: State) -> State:

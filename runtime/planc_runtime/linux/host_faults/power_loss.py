@@ -5,15 +5,17 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import stat
 from collections.abc import Hashable, Iterator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_runtime.backend_support.file_damage import open_writable
+from planc_runtime.backend_support.torn_writes import DirtyFile, changed_sectors
 from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
 from planc_runtime.linux.host_faults.directory_undo_log import Entry, Identity, UnsyncedNames
-from planc_runtime.linux.host_faults.file_content_undo_log import DurableState, copy
 from planc_runtime.linux.host_faults.write_journal import Journal, files_below, journal_path
+from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.rolled_back import RolledBack, matches
 
 
@@ -31,7 +33,13 @@ class Loss(NamedTuple):
     """False if the power cut was limited to a pattern that matches no file."""
 
 
-def roll_back(data: Path, store: Path, pattern: str | None = None, mount: str = "") -> Loss | None:
+def roll_back(
+    data: Path,
+    store: Path,
+    pattern: str | None = None,
+    mount: str = "",
+    chosen: ChosenOutcome | None = None,
+) -> Loss | None:
     """Roll back unsynced changes and reset the journal. Return None if there is no journal.
 
     `pattern` selects the files that lose their changes. `mount` is the mount point of a volume.
@@ -46,13 +54,18 @@ def roll_back(data: Path, store: Path, pattern: str | None = None, mount: str = 
     if pattern is not None:
         unsynced = unsynced.limited_to(pattern, mount)
         matched = bool(unsynced.names) or _has_match(data, pattern, mount)
+    if chosen is not None:
+        unsynced = unsynced.partly(chosen)
+    if pattern is not None or chosen is not None:
         _keep_all_but(journal, unsynced)
     files, lost = _count(journal)
+    files += len(unsynced.torn)
+    lost += sum(each.lost_bytes for each in unsynced.torn.values())
     names = restorer.restore()
     inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
-    for inode, before in journal.contents.changed.items():
-        if inode in inodes:
-            _restore(inodes[inode], journal.contents.saved(inode), before)
+    for inode in journal.contents.changed.keys() & inodes.keys():
+        with open_writable(Path(inodes[inode])) as descriptor:
+            journal.contents.restore(inode, descriptor)
     shutil.rmtree(store)
     # What remains is durable, and is the baseline for the next incarnation and the next power cut.
     fresh = Journal.open(str(data), str(store))
@@ -66,6 +79,7 @@ def roll_back_all(
     in_use: Sequence[Path],
     pattern: str | None = None,
     mounts: Mapping[Path, str] | None = None,
+    chosen: ChosenOutcome | None = None,
 ) -> Loss | None:
     """Roll back several directories, each with its store. Return None if a journal is missing.
 
@@ -76,7 +90,7 @@ def roll_back_all(
     for data, store in stores.items():
         shared = any(data.is_relative_to(other) or other.is_relative_to(data) for other in in_use)
         mount = (mounts or {}).get(data, "")
-        loss = _leave(data, store) if shared else roll_back(data, store, pattern, mount)
+        loss = _leave(data, store) if shared else roll_back(data, store, pattern, mount, chosen)
         if loss is None:
             return None
         total = Loss(
@@ -103,14 +117,22 @@ def _leave(data: Path, store: Path) -> Loss | None:
     return Loss(0, 0, 0, 0, unseen, matched=False)
 
 
-def _written(journal: Journal) -> dict[Hashable, str]:
-    """Return the relative path of each file whose contents differ from the durable ones."""
+def _written(journal: Journal) -> dict[Hashable, DirtyFile]:
+    """Return the files whose contents differ from the durable ones."""
     paths = {os.lstat(path).st_ino: path for path in sorted(journal.changed_files())}
-    return {
-        inode: os.path.relpath(path, journal.data)
-        for inode, path in paths.items()
-        if journal.contents.differs(inode, path)
-    }
+    found: dict[Hashable, DirtyFile] = {}
+    for inode, path in paths.items():
+        before, size = journal.contents.changed[inode], os.stat(path).st_size
+        with open_writable(Path(path)) as descriptor:
+            versions = partial(journal.contents.versions, inode, descriptor)
+            if size != before.size or any(old != new for _, old, new in versions()):
+                name, floor = (
+                    os.path.relpath(path, journal.data),
+                    min(before.floor, before.size, size),
+                )
+                sectors = [*changed_sectors(versions(), floor)]
+                found[inode] = DirtyFile(name, size, before.size, floor, sectors)
+    return found
 
 
 def _has_match(data: Path, pattern: str, mount: str) -> bool:
@@ -120,14 +142,17 @@ def _has_match(data: Path, pattern: str, mount: str) -> bool:
 
 def _keep_all_but(journal: Journal, lost: Unsynced) -> None:
     """Make every other change durable, as if the kernel had written it back in time."""
-    entries, targets, durable = lost.entries, lost.targets, journal.names.durable
-    # The entries of a removed directory return only if the directory does.
-    returning = {name.durable for name in lost.names}
-    for entry in [each for each in durable if each not in entries and -each[0] not in returning]:
+    durable = journal.names.durable
+    restored = lost.entries_to_restore({each: (-each[0], durable[each]) for each in durable})
+    for entry in durable.keys() - restored:
         del durable[entry]
-    present = {os.lstat(path).st_ino for path in journal.changed_files()}
-    for inode in present - targets:
-        journal.contents.forget(inode)
+    for path in journal.changed_files():
+        if (inode := os.lstat(path).st_ino) in lost.torn:
+            with open_writable(Path(path)) as descriptor:
+                old = partial(journal.contents.durable, inode, descriptor)
+                lost.torn[inode].apply(descriptor, old)
+        if inode not in lost.written:
+            journal.contents.forget(inode)
 
 
 def _count(journal: Journal) -> tuple[int, int]:
@@ -140,16 +165,6 @@ def _count(journal: Journal) -> tuple[int, int]:
         if inode in sizes
     ]
     return sum(map(bool, losses)), sum(losses)
-
-
-def _restore(path: str, old: Path, before: DurableState) -> None:
-    mode = stat.S_IMODE(os.stat(path).st_mode)
-    if not os.access(path, os.W_OK):
-        os.chmod(path, mode | stat.S_IWUSR)
-    if before.saved:
-        copy(old, path, before.saved)
-    os.truncate(path, before.size)
-    os.chmod(path, mode)
 
 
 class _NameRestorer:
@@ -169,7 +184,14 @@ class _NameRestorer:
         """Return the entries of existing directories that are not durable."""
         self._index_folders()
         return [
-            Name(entry, os.path.relpath(path, self._data), durable, now)
+            Name(
+                entry,
+                os.path.relpath(path, self._data),
+                durable,
+                now,
+                self._names.successors.get(durable or 0),
+                min(durable or 0, now or 0) < 0,
+            )
             for entry, durable in self._names.durable.items()
             if (path := self._path(entry)) is not None and (now := self._at(entry)) != durable
         ]

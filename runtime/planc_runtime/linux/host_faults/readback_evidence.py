@@ -46,6 +46,9 @@ def clock_set(name: str, state: State, reply: State | None) -> Evidence:
 def disk_fault_applied(name: str, rule: DiskRule, reply: State | None) -> Evidence:
     if reply is None:
         return installed(f"{name} {_LATER}")
+    if rule.outcome is not None:
+        error = fault_effect_reports.describe_single_error(rule)
+        return installed(f"the calls of {name} are intercepted: {error}")
     if rule.full:
         return installed(f"all writes of {name} are intercepted and {_FULL}")
     return installed(f"all syncs of {name} are intercepted and {_disk(rule)}")
@@ -55,6 +58,8 @@ def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Eviden
     """Describe the calls that the fault affected while it was active."""
     if rule.full:
         text = f"{counts['refused']} writes of {name} during the fault were refused with ENOSPC"
+        if counts["shortened"]:
+            text += ", after a short write"
         if counts["asked"]:
             text += f"; {counts['asked']} queries found no free space"
     else:

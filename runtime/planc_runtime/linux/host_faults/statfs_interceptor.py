@@ -11,6 +11,7 @@ import os
 import struct
 from collections.abc import Iterable
 
+from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
@@ -29,19 +30,23 @@ class FreeSpaceHandler:
     """The handler for free space queries in the resolved directories of a node's disk."""
 
     def __init__(
-        self, broker: SyscallBroker, folders: Iterable[str], container: ContainerPaths | None = None
+        self,
+        broker: SyscallBroker,
+        errors: DiskErrors,
+        folders: Iterable[str],
+        container: ContainerPaths | None = None,
     ) -> None:
         self._broker = broker
         self._prefixes = tuple(f"{folder}/" for folder in folders)
         self._container = container
         self._names = syscall_sets.numbers(syscall_sets.FREE_SPACE)
-        self.full = False
+        self._errors = errors
         self.asked = 0
         """The number of queries that found no free space."""
         broker.handle(syscall_sets.FREE_SPACE, self._on_statfs)
 
     def _on_statfs(self, call: Call) -> None:
-        if self.full and self._deny(call):
+        if self._errors.full and self._deny(call):
             self.asked += self._broker.finish(call, 0)
         else:
             self._broker.respond(call)

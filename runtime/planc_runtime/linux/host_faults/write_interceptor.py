@@ -7,12 +7,15 @@ in scenarios with such faults. Calls outside the node's disk continue unchanged.
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
+from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.host_faults.file_content_undo_log import END
+from planc_runtime.linux.host_faults.short_writes import write_part
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
@@ -26,6 +29,8 @@ _KEEP_SIZE, _PUNCH, _MOVES = 1, 2, 8 | 0x20
 """The modes of fallocate. `_MOVES` are those that shift the rest of the file."""
 _RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
 _CURRENT_OFFSET = (1 << 64) - 1
+_AT_CURSOR = ("write", "writev")
+_DIVISIBLE = (*_AT_CURSOR, "pwrite64", "pwritev", "pwritev2")
 
 
 class Write(NamedTuple):
@@ -47,6 +52,7 @@ class WriteInterceptor:
     def __init__(
         self,
         broker: SyscallBroker,
+        errors: DiskErrors,
         disks: Mapping[str, Journal | None],
         container: ContainerPaths | None = None,
     ) -> None:
@@ -55,8 +61,10 @@ class WriteInterceptor:
         self._journals = [journal for journal in disks.values() if journal is not None]
         self._container = container
         self._names = syscall_sets.numbers(syscall_sets.FILES)
-        self.full = False
-        self.refused = 0
+        self._errors = errors
+        self._unanswered: dict[tuple[int, ...], int] = {}
+        """The result of a short write that a signal has interrupted, for its repetition."""
+        self.refused = self.shortened = 0
         broker.handle(syscall_sets.WRITES, self._on_write)
         broker.handle(syscall_sets.NAMES, self._on_name)
         broker.handle((syscall_sets.SYNC,), self._on_sync)
@@ -117,7 +125,45 @@ class WriteInterceptor:
         self._broker.respond(call)
 
     def _on_write(self, call: Call) -> None:
-        self._respond(call, self._check_write)
+        if self._shorten(call, is_held=False) is None:
+            self._respond(call, self._check_write)
+
+    def refuse(self, call: Call) -> bool:
+        """Deny space to a call that was held at a step. Return False if it no longer waits."""
+        was_waiting = self._shorten(call, is_held=True)
+        return self._answer(call, errno.ENOSPC) if was_waiting is None else was_waiting
+
+    def _shorten(self, call: Call, *, is_held: bool) -> bool | None:
+        """Return None unless this is the short write, and else whether the caller still waited."""
+        if not (self._errors.shortens or self._unanswered):
+            return None
+        key = (call.thread, call.number, *call.arguments[:3])
+        count = self._unanswered.pop(key, 0)
+        with contextlib.suppress(OSError, OverflowError):
+            count = count or self._write_part(call, is_held)
+        if not count:
+            return None
+        if not (was_waiting := self._broker.finish(call, count)):
+            self._unanswered[key] = count
+        return was_waiting
+
+    def _write_part(self, call: Call, is_held: bool) -> int:
+        caller, name = Caller(call.thread, self._container), self._names.get(call.number, "")
+        path = caller.target(call.arguments[0]) if name in _DIVISIBLE else ""
+        if not path.startswith(self._prefixes):
+            return 0
+        now = caller.stat(call.arguments[0])
+        write = _EXTENTS[name](caller, call.arguments, now.st_size)
+        length = self._errors.short_length(write.low, write.high, now.st_size, is_held=is_held)
+        if length is None:
+            return 0
+        self._notice_new_files()
+        self._record(caller, path, now, write._replace(high=write.low + length))
+        moves = name in _AT_CURSOR or call.arguments[3] == _CURRENT_OFFSET
+        if count := write_part(call, name, caller, length, write.low, moves=moves):
+            self.shortened += 1
+            self._errors.write_shortened()
+        return count
 
     def _on_name(self, call: Call) -> None:
         self._respond(call, self._check_name)
@@ -134,8 +180,14 @@ class WriteInterceptor:
         except OSError:
             # The caller has exited or the file does not exist, so let the kernel handle the call.
             error = 0
-        if self._broker.respond(call, error):
-            self.refused += error == errno.ENOSPC
+        self._answer(call, error)
+
+    def _answer(self, call: Call, error: int) -> bool:
+        was_waiting = self._broker.respond(call, error)
+        if was_waiting and error == errno.ENOSPC:
+            self.refused += 1
+            self._errors.write_refused()
+        return was_waiting
 
     # --- contents -----------------------------------------------------------------------------
 
@@ -154,23 +206,26 @@ class WriteInterceptor:
         path = caller.target(descriptor)
         if not path.startswith(self._prefixes):
             return 0
-        file_stat, journal = caller.stat(descriptor), self._journal_of(path)
+        file_stat = caller.stat(descriptor)
         if name == "mmap":
-            if journal is not None and not arguments[3] & _ANONYMOUS:
+            if (journal := self._journal_of(path)) is not None and not arguments[3] & _ANONYMOUS:
                 journal.mapping(caller.opened(descriptor), file_stat)
             return 0
         write = _EXTENTS[name](caller, arguments, file_stat.st_size)
-        if self.full and write.needs_space and write.high > file_stat.st_size:
+        if self._errors.refuses_space and write.needs_space and write.high > file_stat.st_size:
             return errno.ENOSPC
-        if journal is not None:
-            journal.seen += 1
-            if write.syncs:
-                journal.synced_file(caller.opened(descriptor), path, (write.low, write.high))
-            else:
-                journal.contents.changing(
-                    caller.opened(descriptor), file_stat, write.low, write.high
-                )
+        self._record(caller, path, file_stat, write)
         return 0
+
+    def _record(self, caller: Caller, path: str, now: os.stat_result, write: Write) -> None:
+        if (journal := self._journal_of(path)) is None:
+            return
+        journal.seen += 1
+        file = caller.opened(write.descriptor)
+        if write.syncs:
+            journal.synced_file(file, path, (write.low, write.high))
+        else:
+            journal.contents.changing(file, now, write.low, write.high)
 
     def _truncate(self, caller: Caller, arguments: tuple[int, ...]) -> int:
         path = caller.path(AT_FDCWD, arguments[0], follow=True)
@@ -185,9 +240,11 @@ class WriteInterceptor:
             path = path_argument(caller, arguments, *_MKDIR_ARGUMENTS[name])
             if not path.startswith(self._prefixes) or os.path.lexists(path):
                 return 0
-            if (journal := self._journal_of(path)) is not None and not self.full:
+            if self._errors.refuses_space:
+                return errno.ENOSPC
+            if (journal := self._journal_of(path)) is not None:
                 journal.names.making_folder(path)
-            return errno.ENOSPC if self.full else 0
+            return 0
         if not self._journals:
             return 0
         if name in OPEN_ARGUMENTS:

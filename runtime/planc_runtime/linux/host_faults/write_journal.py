@@ -12,6 +12,7 @@ supervisor or by `power_loss`.
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import os
 import stat
@@ -19,15 +20,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backend_support.sparse_files import Range, nonzero_chunks
 from planc_runtime.linux.host_faults.directory_undo_log import UnsyncedNames
 from planc_runtime.linux.host_faults.file_content_undo_log import (
     DurableState,
-    Range,
     UnsyncedContents,
 )
 
 _LARGEST_MAP = 64 << 20
-"""The maximum size of a memory-mapped file, which must be copied at every sync."""
+"""The most data in a memory-mapped file, all of which must be copied at every sync."""
 _MAX_CHECKS = 100
 """The number of calls from other threads within which an open() must have created its file."""
 
@@ -69,7 +70,7 @@ class Journal:
 
     def mapping(self, file: str, now: os.stat_result) -> None:
         """Track a file that is about to be memory-mapped for writing, by copying its content."""
-        if now.st_size > _LARGEST_MAP:
+        if now.st_size > _LARGEST_MAP and _has_too_much_data(file, now.st_size):
             self.record_untracked(f"{now.st_size >> 20} MiB mapped into memory")
             return
         self._mapped.add(now.st_ino)
@@ -91,6 +92,7 @@ class Journal:
             self._new[path] += 1
             if (inode := self.names.identity(path)) is not None:
                 self.contents.forget(inode)
+                self.names.reused(inode)
                 self._mapped.discard(inode)
             if inode is not None or checks == _MAX_CHECKS:
                 del self._new[path]
@@ -159,6 +161,7 @@ class Journal:
                 for inode, item in self.contents.changed.items()
             ],
             "folders": list(names.folders.items()),
+            "successors": list(names.successors.items()),
             "numbers": names.numbers,
             "durable": [
                 [*entry, names.paths[entry], item] for entry, item in names.durable.items()
@@ -178,8 +181,15 @@ class Journal:
             self.names.durable[folder, name] = identity
             self.names.paths[folder, name] = path
         self.names.folders = dict(state["folders"])
+        self.names.successors = dict(state["successors"])
         self.names.numbers = state["numbers"]
         self.unseen, self.seen = state["unseen"], state["seen"]
+
+
+def _has_too_much_data(file: str, size: int) -> bool:
+    with open(file, "rb", buffering=0) as opened:
+        lengths = (len(chunk) for _, chunk in nonzero_chunks(opened.fileno(), 0, size))
+        return any(total > _LARGEST_MAP for total in itertools.accumulate(lengths))
 
 
 def sync_saved(data: str, store: str, path: str | None) -> None:

@@ -1,4 +1,4 @@
-"""Access to the socket of a thread that is blocked in an intercepted call."""
+"""Access to the sockets and files of a thread that is blocked in an intercepted call."""
 
 from __future__ import annotations
 
@@ -17,6 +17,17 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 def duplicate_socket(call: Call, argument: int = 0) -> socket.socket | None:
     """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
+    if (descriptor := duplicate_descriptor(call, argument)) is None:
+        return None
+    try:
+        return socket.socket(fileno=descriptor)
+    except OSError:
+        os.close(descriptor)
+        raise
+
+
+def duplicate_descriptor(call: Call, argument: int = 0) -> int | None:
+    """Like `duplicate_socket`, for any open file. The duplicate shares its offset."""
     watched = _libc.syscall(_PIDFD_OPEN, call.thread, _PIDFD_THREAD)
     if watched < 0:
         watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
@@ -26,13 +37,7 @@ def duplicate_socket(call: Call, argument: int = 0) -> socket.socket | None:
         descriptor = _libc.syscall(_PIDFD_GETFD, watched, signed(call.arguments[argument]), 0)
     finally:
         os.close(watched)
-    if descriptor < 0:
-        return None
-    try:
-        return socket.socket(fileno=descriptor)
-    except OSError:
-        os.close(descriptor)
-        raise
+    return None if descriptor < 0 else int(descriptor)
 
 
 def _process_of(thread: int) -> int:

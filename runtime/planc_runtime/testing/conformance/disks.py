@@ -7,12 +7,15 @@ from __future__ import annotations
 from random import Random
 from typing import cast
 
+import pytest
+
 from planc_runtime.faults.file_damage import DAMAGES
-from planc_runtime.interfaces.backend import DamagesFiles, FaultHandle, HasDisks
+from planc_runtime.interfaces.backend import DamagesFiles, FaultHandle, HasDisks, HasPartialOutcomes
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 from planc_runtime.testing.conformance.async_test_decorator import scenario
+from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
 
 
 def _disks(cluster: ClusterFixture) -> HasDisks:
@@ -79,6 +82,31 @@ class TestDisks:
         await cluster.restart("n1")
         assert await cluster.request("n1", "read safe") == "x"
         assert await cluster.request("n1", "read unsafe") != "x"
+
+    @scenario("lose_unsynced", "fill_disk", "fail_fsync")
+    async def test_partial_outcomes(self, cluster: ClusterFixture) -> None:
+        world = cluster.world
+        if not isinstance(world, HasPartialOutcomes):
+            pytest.skip("the backend has no partial outcomes")
+        await cluster.start("n1")
+        await cluster.request("n1", f"write torn {'x' * 2000}")
+        await _set(cluster, DiskRule(full=True, outcome=DiskOutcome.ONE_FAILURE))
+        await _set(cluster, DiskRule(fail_sync=True, outcome=DiskOutcome.ONE_FAILURE))
+        assert (await cluster.request("n1", "write f x")).startswith("error 28")
+        assert await cluster.request("n1", "write f x") == "x"
+        assert (await cluster.request("n1", "sync f")).startswith("error 5")
+        await cluster.node("n1").kill()
+        await world.lose_unsynced_partly("n1", None, ChosenOutcome(DiskOutcome.TORN_WRITE))
+        assert cluster.node("n1").files.read("torn") == b"x" * 1024
+        # A restart does not repeat a single failure.
+        await cluster.restart("n1")
+        assert await cluster.request("n1", "write f x") == "x"
+        assert await cluster.request("n1", "sync f") == "f"
+        fault = await _set(cluster, DiskRule(full=True, outcome=DiskOutcome.SHORT_WRITE))
+        assert (await cluster.request("n1", f"write short {'x' * 9000}")).startswith("error 28")
+        assert cluster.node("n1").files.read("short") == b"x" * 4096
+        await fault.heal()
+        assert await cluster.request("n1", "write f x") == "x"
 
     @scenario()
     async def test_a_kill_alone_loses_nothing_that_was_written(

@@ -41,8 +41,8 @@ def _statistics(process: Process) -> os.statvfs_result:
     """Return the statistics of a 16 GiB disk that holds the node's files."""
     disk = process.host.disk
     sizes = _sizes(disk.root)
-    left = 0 if disk.full else max(0, _BLOCKS - sum(-(-size // _BLOCK) for size in sizes))
-    if disk.full:
+    left = 0 if disk.errors.full else max(0, _BLOCKS - sum(-(-size // _BLOCK) for size in sizes))
+    if disk.errors.full:
         disk.counts["asked"] += 1
     inodes = max(0, _FILES - len(sizes))
     return os.statvfs_result(

@@ -108,8 +108,7 @@ def _write(process: Process, number: int, data: Any) -> int:
         written = int(real.write(number, data))
         process.descriptors_changed()
         return written
-    if descriptor.disk.full:
-        descriptor.require_space(memoryview(data).nbytes)
+    data = descriptor.fitting(data)
     count: int = real.write(number, data)
     descriptor.wrote(count, data)
     return count
@@ -120,7 +119,7 @@ def _pwrite(process: Process, number: int, data: Any, offset: int) -> int:
     descriptor = descriptor_of(process, number)
     if descriptor is None:
         return int(real.pwrite(number, data, offset))
-    descriptor.require_space(memoryview(data).nbytes, offset)
+    data = descriptor.fitting(data, offset)
     count: int = real.pwrite(number, data, offset)
     descriptor.wrote(count, data, offset)
     return count
@@ -136,26 +135,35 @@ def _before_write(
     return descriptor
 
 
+def _fitting_buffers(
+    process: Process, number: int, buffers: Any, offset: int | None
+) -> tuple[Descriptor | None, Any]:
+    """Like `_before_write`, and also return the buffers, or the part of them that fits."""
+    descriptor = descriptor_of(process, number)
+    if descriptor is None or not process.loop.behaviour.strict_files:
+        return descriptor, buffers
+    part = descriptor.fitting(data := b"".join(buffers), offset)
+    return descriptor, buffers if part is data else [part]
+
+
 @file_step(file_calls.writing_buffers)
 def _writev(process: Process, number: int, buffers: Any) -> int:
-    data = b"".join(buffers)
-    descriptor = _before_write(process, number, len(data), None)
+    descriptor, buffers = _fitting_buffers(process, number, buffers, None)
     count: int = real.writev(number, buffers)
     if descriptor is not None:
-        descriptor.wrote(count, data)
+        descriptor.wrote(count, b"".join(buffers))
     return count
 
 
 @file_step(file_calls.writing_buffers)
 def _pwritev(process: Process, number: int, buffers: Any, offset: int, flags: int = 0) -> int:
-    data = b"".join(buffers)
     place = None if offset == -1 else offset
     if flags & _RWF_APPEND:
         place = real.fstat(number).st_size
-    descriptor = _before_write(process, number, len(data), place)
+    descriptor, buffers = _fitting_buffers(process, number, buffers, place)
     count: int = real.pwritev(number, buffers, offset, flags & ~_RWF_SYNCS)
     if descriptor is not None:
-        descriptor.wrote(count, data, place)
+        descriptor.wrote(count, b"".join(buffers), place)
         if flags & _RWF_SYNCS and not descriptor.syncs:
             descriptor.sync_write()
     return count

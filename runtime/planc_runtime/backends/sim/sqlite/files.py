@@ -45,10 +45,12 @@ class DatabaseFile:
     @file_step(file_calls.writing_memory)
     def write(self, source: int, count: int, offset: int) -> None:
         """Write bytes from a C buffer. Raises OSError on a full disk."""
-        if self.open:
-            self.descriptor.require_space(count, offset)
-            data = ctypes.string_at(source, count)
-            self.descriptor.wrote(_pwrite(self.number, data, offset), data, offset)
+        rest = ctypes.string_at(source, count)
+        # SQLite's own file layer also continues after a short write.
+        while self.open and rest:
+            written = _pwrite(self.number, self.descriptor.fitting(rest, offset), offset)
+            self.descriptor.wrote(written, rest, offset)
+            rest, offset = rest[written:], offset + written
 
     @file_step(lambda self, size: file_calls.on_file(Verb.TRUNCATES, self.number))
     def truncate(self, size: int) -> None:

@@ -57,8 +57,9 @@ class StepInterceptor:
         settings: Mapping[str, str],
         disks: Iterable[str],
         mounts: Mapping[str, str | None] | None,
+        refuse: Callable[[Call], bool],
     ) -> None:
-        self.refused = 0
+        self._refuse = refuse
         self._broker = broker
         self._container, files = None, FileSteps(disks)
         if mounts is not None:
@@ -88,6 +89,10 @@ class StepInterceptor:
 
     def fileno(self) -> int:
         return self._poll.fileno()
+
+    def is_holding(self) -> bool:
+        """Return whether the oldest held step still waits for its decision."""
+        return next((not each.is_decided for each in self._held.values()), False)
 
     def route_by(self, destination: Callable[[str, int], str]) -> None:
         """Name the peers of connections that lead through a proxy."""
@@ -169,11 +174,7 @@ class StepInterceptor:
 
     def _execute(self, held: _Held) -> None:
         """Act on a decision. If a signal has interrupted the call, wait for its restart."""
-        if held.refuse:
-            was_waiting = self._broker.respond(held.call, errno.ENOSPC)
-            self.refused += was_waiting
-        else:
-            was_waiting = self._broker.dispatch(held.call)
+        was_waiting = (self._refuse if held.refuse else self._broker.dispatch)(held.call)
         if was_waiting:
             del self._held[held.call.thread]
         if was_waiting and held.freeze:

@@ -4,5 +4,5 @@ kind: storage
 registry: go
 buggy: ["github.com/tidwall/wal@v1.2.1"]
 fixed: []
-shown_by: script
+shown_by: plan
 group: original

@@ -1,0 +1,91 @@
+"""Model of which writes and syncs fail under the active disk rules, for every backend.
+
+Asking changes nothing. A backend reports each error that it has delivered, because a signal can
+interrupt a real call before it gets its result.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from planc_runtime.interfaces.fault_rules import DiskRule
+
+_BLOCK_SIZES = (4096, 512, 1)
+
+
+def error_state(rules: Iterable[DiskRule]) -> dict[str, Any]:
+    """Merge rules into the argument of `DiskErrors.set`, which can be sent as JSON."""
+    from planc_vocabulary.disk_outcomes import DiskOutcome  # A node supervisor does without it.
+
+    state: dict[str, Any] = {"fails": False, "full": False}
+    for rule in rules:
+        if rule.outcome is None:
+            state["fails"] |= rule.fail_sync
+            state["full"] |= rule.full
+        else:
+            call = "write" if rule.full else "sync"
+            kind = "short" if rule.outcome is DiskOutcome.SHORT_WRITE else call
+            state.setdefault("once", {})[f"rule {rule.serial}"] = kind
+    return state
+
+
+class DiskErrors:
+    def __init__(self) -> None:
+        self.full = False
+        self.affects_writes = False
+        self.spent: set[str] = set()
+        """The rules that have had their one error."""
+        self.is_reserved: Callable[[], bool] = lambda: False
+        """Whether a call is held at a step. No other thread may take the error meant for it."""
+        self._state: Mapping[str, Any] = {"fails": False, "full": False}
+        self._next: dict[str, str] = {}
+        """The rule that causes the next single error of each kind."""
+
+    def set(self, state: Mapping[str, Any]) -> None:
+        self._state, once = state, state.get("once", {})
+        self.spent.update(state.get("spent", ()))
+        self._next = {once[rule]: rule for rule in reversed(once) if rule not in self.spent}
+        self.full = state["full"] or any(once.get(rule) == "short" for rule in self.spent)
+        self.affects_writes = self.full or "short" in self._next or "write" in self._next
+
+    @property
+    def fails_sync(self) -> bool:
+        return self._state["fails"] or ("sync" in self._next and not self.is_reserved())
+
+    @property
+    def refuses_space(self) -> bool:
+        return self.full or ("write" in self._next and not self.is_reserved())
+
+    @property
+    def shortens(self) -> bool:
+        return "short" in self._next and not self.full
+
+    def short_length(self, low: int, high: int, size: int, *, is_held: bool) -> int | None:
+        """Return how much of a write to a file of `size` bytes fits, if it is the short one.
+
+        It ends near the middle of the new space, at the end of a block if there is one. A held
+        write needs space even to overwrite, as on a file system that copies on write.
+        """
+        if not self.shortens or (not is_held and (high <= size or self.is_reserved())):
+            return None
+        start = max(low, size) if high > size else low
+        for block in _BLOCK_SIZES:
+            if ends := range((start // block + 1) * block, high, block):
+                return ends[(len(ends) - 1) // 2] - low
+        return None
+
+    def sync_failed(self) -> None:
+        self._spend("sync")
+
+    def write_refused(self) -> None:
+        self._spend("write" if "write" in self._next else "short")
+
+    def write_shortened(self) -> None:
+        self._spend("short")
+
+    def _spend(self, kind: str) -> None:
+        if kind in self._next:
+            self.spent.add(self._next[kind])
+            self.set(self._state)
