@@ -81,7 +81,7 @@ def test_one_cluster_gets_every_incident_and_the_matrix_shows_each():
     text = " ".join(plan.text.split())
     for node in ("db1", "cache1"):
         assert f"pause {node} for 10s" in text, "a stall must outlast the callers' timeout"
-        assert re.search(rf"over \w+ {{ at 0s restart {node} ", text)
+        assert re.search(rf"over \w+ {{ at 500ms restart {node} ", text)
         assert re.search(rf"restart {node} for 4s at \w+ crash all of web ", text)
         assert f"lose unsynced writes of {node}" not in text, "stock servers come later"
     assert "lose unsynced writes of all of web" in text

@@ -24,12 +24,12 @@ _LEAD, _TAIL = 1000, 1000
 """Milliseconds of load before the first fault of an episode, and after its last."""
 _SHORT_LEAD = 200
 """The same in a loop, or after another episode."""
-_IDLE_TAIL = 2000
+_IDLE_TAIL = 3500
 """The time in which a service reconnects by itself, before a request could make it do so."""
 _REPLICA_TAIL = 3000
 """A replicated cluster must have recovered before its next node goes down."""
 _MORE_CHANCES = 4
-_LONGEST_STALL = 31_000
+_SHORT_STALL, _LONGEST_STALL = 2000, 31_000
 _MAX_NODES, _MAX_CHILDREN = 3, 8
 """The number of nodes of one cluster, and of children of one node, that go down in turn."""
 
@@ -48,7 +48,7 @@ def episodes(base: BaseScenario, unsupported: Collection[str], *, is_real: bool)
 def hurried(trial: Trial) -> Trial:
     """Return an episode for a cluster whose connections are open, and that has data to lose."""
     spare = min(each.at for each in trial.schedule) - _SHORT_LEAD
-    if spare <= 0 or trial.load_duration is None:
+    if spare < _LEAD - _SHORT_LEAD or trial.load_duration is None:
         return trial
     schedule = tuple(replace(each, at=each.at - spare) for each in trial.schedule)
     return replace(trial, schedule=schedule, load_duration=trial.load_duration - spare)
@@ -57,6 +57,10 @@ def hurried(trial: Trial) -> Trial:
 def suspects(failed: Trial) -> Iterator[Trial]:
     """Yield the parts of a cluster's episodes that may explain a failure in the last one."""
     alone = replace(failed, earlier=())
+    if alone.episode and alone.episode.incident is incidents.STALL and is_repeatable(alone.base):
+        # A shorter stall makes a quicker test, which fewer other bugs can fail.
+        brief = tuple(replace(each, duration=_SHORT_STALL) for each in alone.schedule)
+        yield replace(alone, schedule=brief, load_duration=expected_end(brief) + _TAIL)
     yield alone
     if (episode := alone.episode) and episode.repeats == 1 and is_repeatable(alone.base):
         # A race needs several chances, and a pool may lose one connection each time.

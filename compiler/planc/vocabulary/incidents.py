@@ -68,6 +68,9 @@ _STALLED, _DOWN = ("pause", "isolate"), ("restart", "crash")
 _AWAY = (*_DOWN, "partition")
 _DEPENDENCY = Victim.DEPENDENCY
 
+_RESTARTS = tuple(Blow(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
+"""Some clients reconnect only once. The gaps give them time for a usual back-off."""
+
 STALL = Incident("stalls", _DEPENDENCY, (Blow(_STALLED, 6000),))
 """It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
 SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 2000, delay=400),))
@@ -86,7 +89,7 @@ START_ALONE = Incident(
 
 OPENING = (
     STALL,
-    Incident("restarts while idle", _DEPENDENCY, (Blow(_AWAY, 1000),), is_idle=True),
+    Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
     Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 3000),)),
     RESET,
     Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
@@ -114,7 +117,7 @@ OPENING = (
 
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
-    Incident("restarts often while idle", _DEPENDENCY, (Blow(_AWAY, 1000),), True, repeats=4),
+    Incident("restarts often while idle", _DEPENDENCY, _RESTARTS, is_idle=True),
     *(
         Incident(name, victim, (blow,), repeats=_LEAK_ROUNDS, watches_leaks=True)
         for name, victim, blow in (
@@ -123,7 +126,9 @@ LONG_INCIDENTS = (
             ("often stalls", _DEPENDENCY, Blow(_STALLED, 3000)),
         )
     ),
-    Incident("is away for 35 s while idle", _DEPENDENCY, (Blow(_AWAY, 35_000),), is_idle=True),
+    Incident(
+        "is away for 35 s while idle", _DEPENDENCY, (Blow(_AWAY, 35_000, at=500),), is_idle=True
+    ),
     Incident("goes silent for good", _DEPENDENCY, (Blow(("cut_silently",), outlasts_load=True),)),
 )
 """These take too long for the opening. They follow it, each on a cluster of its own."""
