@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from tests.benchmarks.real_bugs.__main__ import parse
 from tests.benchmarks.real_bugs.manifest import PAIRS, Pair, load_pairs
-from tests.benchmarks.real_bugs.measurement import hunt_row
-from tests.benchmarks.real_bugs.workspace import BLIND, INFORMED, Hunt, Workspace, first_seen
+from tests.benchmarks.real_bugs.measurement import replay_findings
+from tests.benchmarks.real_bugs.workspace import BLIND, INFORMED, Workspace, first_seen
 
 from planc.format import format_source
 from planc.project.project import Project
@@ -62,10 +62,16 @@ def test_a_hunt_does_not_see_the_informed_plan(tmp_path: Path) -> None:
     [("failed", "failed"), ("failed", "inconclusive"), ("passed", "passed"), ("error", "passed")],
 )
 def test_only_a_finding_that_separates_the_versions_counts(buggy: str, fixed: str) -> None:
-    replays = {EARLY: {"buggy": buggy, "fixed": fixed}}
-    assert not hunt_row({"buggy": Hunt(1, {EARLY: 5}), "fixed": Hunt(0, {})}, replays).counts
-    replays[LATE] = {"buggy": "failed", "fixed": "passed"}
-    row = hunt_row({"buggy": Hunt(1, {EARLY: 5, LATE: 40}), "fixed": Hunt(0, {})}, replays)
+    verdicts = {
+        EARLY: {"buggy": buggy, "fixed": fixed},
+        LATE: {"buggy": "failed", "fixed": "passed"},
+    }
+
+    def run(finding: Path, version: str) -> str:
+        return verdicts[finding][version]
+
+    assert not replay_findings({EARLY: 5}, run).counts
+    row = replay_findings({Path("never_replayed.plan"): 50, LATE: 40, EARLY: 5}, run)
     assert (row.counts, row.seconds) == (True, 40)
     assert row.is_broken == (buggy == "error")
 

@@ -6,6 +6,7 @@ import hashlib
 import shutil
 import subprocess
 import sys
+import threading
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -19,6 +20,8 @@ _SERVER: dict[Registry, str] = {
     "maven": "Server.java",
 }
 _COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
+_LOCKS: dict[tuple[str, Version], threading.Lock] = {}
+"""A hunt and the replays of another hunt may need the same installation."""
 
 
 class InstallationError(Exception):
@@ -27,6 +30,11 @@ class InstallationError(Exception):
 
 def install(pair: Pair, version: Version, cache: Path) -> Path:
     """Return the folder that plans know as `env.LIB`, and rebuild it if its inputs have changed."""
+    with _LOCKS.setdefault((pair.name, version), threading.Lock()):
+        return _install(pair, version, cache)
+
+
+def _install(pair: Pair, version: Version, cache: Path) -> Path:
     folder, packages = cache / f"{pair.name}-{version}", pair.packages(version)
     sources = [_SERVERS / _SERVER[pair.registry], *sorted((pair.folder / "app").glob("*.*"))]
     inputs = (packages, [(each.name, each.read_bytes()) for each in sources])

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
-from typing import Literal, Self
+from typing import Literal, Self, get_args
 
 import yaml
 from pydantic import BaseModel, HttpUrl, model_validator
 
 PAIRS = Path(__file__).absolute().parent / "pairs"
 
-Version = Literal["buggy", "fixed"]
+Version = Literal["buggy", "fixed", "current"]
 Registry = Literal["pypi", "npm", "go", "maven"]
 
 _PIN: dict[Registry, str] = {
@@ -33,6 +33,8 @@ class Pair(BaseModel, frozen=True, extra="forbid"):
     """Empty if no release has a fix. Such an entry runs, but counts in no total."""
     common: tuple[str, ...] = ()
     """The packages that both versions install."""
+    current: tuple[str, ...] = ()
+    """The newest releases of all packages, including the common ones, when they were pinned."""
     shown_by: Literal["plan", "script"]
     """`script` means reproduce.py, for a fault that planc cannot express."""
     group: Literal["original", "added", "set-aside"]
@@ -43,7 +45,7 @@ class Pair(BaseModel, frozen=True, extra="forbid"):
     def _require_two_pinned_versions(self) -> Self:
         if not self.buggy or self.buggy == self.fixed:
             raise ValueError("`buggy` must name packages that differ from those of `fixed`")
-        for package in (*self.buggy, *self.fixed, *self.common):
+        for package in (*self.buggy, *self.fixed, *self.common, *self.current):
             if not re.fullmatch(_PIN[self.registry], package):
                 raise ValueError(f"`{package}` does not name one exact version")
         return self
@@ -54,9 +56,11 @@ class Pair(BaseModel, frozen=True, extra="forbid"):
 
     @property
     def versions(self) -> tuple[Version, ...]:
-        return ("buggy", "fixed") if self.fixed else ("buggy",)
+        return tuple(each for each in get_args(Version) if getattr(self, each))
 
     def packages(self, version: Version) -> tuple[str, ...]:
+        if version == "current":
+            return self.current
         return (self.buggy if version == "buggy" else self.fixed) + self.common
 
 

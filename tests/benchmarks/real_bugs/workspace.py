@@ -32,7 +32,7 @@ class Workspace:
     def __init__(self, pair: Pair, installed: Path, root: Path, *, blind: bool) -> None:
         self.root = root
         self._pair = pair
-        self._environment = {**os.environ, "LIB": str(installed)}
+        self._environment = {**os.environ, "LIB": str(installed), "PYTHONUNBUFFERED": "1"}
         shutil.copytree(pair.folder / "plans", root / "plans")
         shutil.copy(pair.folder / "planc.yaml", root)
         if blind:
@@ -57,10 +57,21 @@ class Workspace:
         with self._start("hunt", "-m", "planc", "hunt", *options) as process:
             while True:
                 status = process.poll()
-                findings = first_seen(findings, self._plans() - written, time.monotonic() - start)
+                present = self._plans() - written
+                if present != findings.keys():
+                    # A renamed finding is saved before its draft is removed.
+                    time.sleep(_POLL_SECONDS)
+                    seconds = time.monotonic() - start
+                    findings = first_seen(findings, self._plans() - written, seconds)
+                    self._record(findings)
                 if status is not None:
                     return Hunt(status, findings)
                 time.sleep(_POLL_SECONDS)
+
+    def _record(self, findings: Mapping[Path, float]) -> None:
+        times = {str(path): round(seconds, 1) for path, seconds in findings.items()}
+        (self.root / "findings.json").write_text(json.dumps(times, indent=1) + "\n")
+        print(f"{self.root.name}: {times}", file=sys.stderr, flush=True)
 
     def _plans(self) -> set[Path]:
         return {each.relative_to(self.root) for each in (self.root / "plans").rglob("*.plan")}
