@@ -5,6 +5,7 @@ registry: pypi
 buggy: ["rq==1.7.0"]
 fixed: ["rq==1.8.0"]
 common: ["redis==3.5.3", "click==7.1.2"]
+current: ["rq==3.1.0", "redis==8.2.1"]
 shown_by: plan
 group: added
 first_attempt: Shown.
