@@ -40,6 +40,7 @@ def test_an_error_in_a_teardown_reaches_the_reports(repository: Repository) -> N
 
     assert repository.start("planc", "run").returncode == 1
     assert outcomes(repository.root / "reports/up/junit.xml") == [("up::it is known", False)]
+    assert "in the fixture `f`" in (repository.root / "reports/up/junit.xml").read_text()
 
 
 def test_the_replay_command_runs_the_project_that_failed(repository: Repository) -> None:

@@ -9,6 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 
 from planc_runtime.checkers.log_patterns import Log, lines_of
@@ -54,6 +55,23 @@ def count_exceptions(
             _, nodes = kinds.setdefault((shape_of(each.message), each.place), (each, Counter()))
             nodes[log.node] += 1
     return sorted(kinds.values(), key=lambda each: -each[1].total())[:most]
+
+
+def only_among_first(log: Log, count: int, reserved: int) -> set[str]:
+    """Return the shapes of the exceptions that occur only in the first tracebacks of a log.
+
+    The last `reserved` tracebacks never count as such.
+    """
+    try:
+        found = parse_tracebacks(line.text for line in islice(lines_of(log), MAX_LINES))
+    except OSError:
+        return set()
+    count = max(0, min(count, len(found) - reserved))
+    first, later = (
+        {shape_of(raised.message) for each in part for raised in each.all()}
+        for part in (found[:count], found[count:])
+    )
+    return first - later
 
 
 def _exceptions_of(log: Log, root: Path) -> Iterator[LoggedException]:

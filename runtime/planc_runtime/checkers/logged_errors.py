@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
@@ -16,7 +16,11 @@ from itertools import chain, pairwise
 from math import inf
 from pathlib import Path
 
-from planc_runtime.checkers.log_exception_parser import LoggedException, count_exceptions
+from planc_runtime.checkers.log_exception_parser import (
+    LoggedException,
+    count_exceptions,
+    only_among_first,
+)
 from planc_runtime.checkers.log_patterns import Line, Log, lines_of
 from planc_runtime.checkers.operation_formatting import list_some, plural
 from planc_runtime.plan.excerpts import WIDTH, excerpt, shape_of
@@ -75,19 +79,31 @@ def summarize_errors(
     since: float,
     healed: float,
     any_line: bool = False,
+    accepted: Mapping[str, int] | None = None,
+    unaccepted: int = 0,
 ) -> list[str]:
     """Describe the errors that began at `since`. Those that outlasted the faults lead.
 
     An exception is listed even if it began earlier, because it names a line of code. With
     `any_line`, a new line without a level counts too, if it is repeated after the faults.
+    `accepted` counts each node's first error responses that the plan expected. Their exceptions are
+    left out, as far as that leaves one for each of the `unaccepted` ones.
     """
+    expected = {
+        (log.node, shape)
+        for log in logs
+        if (count := (accepted or {}).get(log.node))
+        for shape in only_among_first(log, count, unaccepted)
+    }
     groups = [
         each
         for each in _new_errors(_error_lines(logs, any_line), ready, since)
         if _is_notable(each, healed)
     ]
-    for raised, nodes in reversed(count_exceptions(logs, root, SHOWN)):
+    for raised, nodes in reversed(count_exceptions(logs, root, SHOWN + len(expected))):
         groups = _with_exception(groups, raised, nodes)
+        if all((node, shape_of(raised.message)) in expected for node in nodes):
+            del groups[0]
     if any(each.level is _Level.ERROR and each.last >= healed for each in groups):
         groups = [each for each in groups if each.level is _Level.ERROR]
     groups.sort(key=lambda e: (e.last < healed, e.level, e.first == inf, -e.nodes.total()))

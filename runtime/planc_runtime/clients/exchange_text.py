@@ -14,7 +14,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt
+from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt
 from planc_runtime.plan.undecodable_body import Undecodable
 
 _CONTENT = ("text", "details", "reply", "rows", "message")
@@ -33,7 +33,7 @@ def exchange_of(reply: Reply) -> Exchange:
         content = _text(reply.value)
     response = _joined(status, content) if content else error or status or "ok"
     request = reply.request() if reply.request else ""
-    return _exchange(request, response, reply.node or "")
+    return _exchange(request, response, reply.node or "", reply.fields)
 
 
 def error_text(reply: Reply) -> str:
@@ -44,11 +44,20 @@ def error_text(reply: Reply) -> str:
 
 def step_exchange(request: spec.Request, node: str, fields: Mapping[str, Any]) -> Exchange:
     """Quote an `http` or `exec` step."""
-    return _exchange(request_text(request), _joined(_status(fields), content_of(fields)), node)
+    return _exchange(
+        request_text(request), _joined(_status(fields), content_of(fields)), node, fields
+    )
 
 
-def _exchange(request: str, response: str, node: str) -> Exchange:
-    return Exchange(excerpt(request, is_request=True), excerpt(response), node)
+def _exchange(request: str, response: str, node: str, fields: Mapping[str, Any]) -> Exchange:
+    streams = _streams(fields) if "exit" in fields else []
+    is_cut = len(response) > WIDTH or any(len(each) > WIDTH // len(streams) for each in streams)
+    output = "\n".join(map(long_excerpt, streams)) if is_cut else ""
+    return Exchange(excerpt(request, is_request=True), excerpt(response), node, output=output)
+
+
+def _streams(fields: Mapping[str, Any]) -> list[str]:
+    return [each for name in ("errors", "output") if (each := fields[name].strip())]
 
 
 def _status(fields: Mapping[str, Any]) -> str:
@@ -61,7 +70,7 @@ def _joined(status: str, content: str) -> str:
 
 def content_of(fields: Mapping[str, Any]) -> str:
     if "exit" in fields:
-        streams = [each for name in ("errors", "output") if (each := fields[name].strip())]
+        streams = _streams(fields)
         return " | ".join(_first_and_last_line(each, WIDTH // len(streams)) for each in streams)
     for name in _CONTENT:
         # An undecodable body raises an error if it is compared.

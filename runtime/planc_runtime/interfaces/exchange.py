@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.errors import StepFailed
 
@@ -25,6 +25,8 @@ class Exchange:
     last: float | None = None
     is_routine: bool = False
     """True if no response arrived, or if a healthy application says no in this way."""
+    output: str = field(default="", compare=False)
+    """What a command wrote, if `response` has only a part of it."""
 
 
 Quote = Callable[[], Exchange]

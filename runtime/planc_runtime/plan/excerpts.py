@@ -1,4 +1,4 @@
-"""One-line excerpts of requests, responses and log lines, without credentials."""
+"""Excerpts of requests, responses and log lines, without credentials."""
 
 from __future__ import annotations
 
@@ -11,12 +11,13 @@ from planc_runtime.results.redaction import Redactor
 WIDTH = 240
 EXAMINED = 8192
 """The number of characters at the start of a text from which an excerpt is taken."""
+_HEAD, _TAIL = 4000, 12_000
 _CREDENTIAL = re.compile(
     r"""(?ix)
     (?P<name> (?:pass(?:word|wd|phrase)|secret|token|jwt|(?:api|access|private)[_-]?key
                 |authorization|cookie|session[_-]?id)
-              \\?["']? \s?[:=]\s? \[?\\?["']? (?:(?:bearer|basic|token)\s)?
-            | \bbearer\s | --password\s | ://[^/:@\s]{0,64}:(?=[^@/\s]{1,256}@) )
+              \\?["']? \s*+[:=]\s*+ \[?\\?["']? (?:(?:bearer|basic|token)\s++)?
+            | \bbearer\s++ | --password\s++ | ://[^/:@\s]{0,64}:(?=[^@/\s]{1,256}@) )
     (?P<value> (?<=")[^"\s]++(?=") | [^\s"'&,;@}\]]+ )"""
 )
 _PROSE_OR_NUMBER = re.compile(r"[A-Za-z][a-z]{0,14}[.:]?|\d+")
@@ -26,16 +27,27 @@ _WORD_WITH_DIGIT = re.compile(r"(?<![\w-])[A-Za-z_-]*+\d[\w-]*+")
 
 def excerpt(text: str, *, is_request: bool = False) -> str:
     """Return the start of a text. Secrets are masked first, since a cut would disguise them."""
+    start = Redactor(secret_values()).data(_cut(text, EXAMINED))
+    start = re.sub(r"\*{9,}", "********", start)
+    return printable(_cut(_without_credentials(" ".join(start.split()), is_request), WIDTH))
 
+
+def long_excerpt(text: str) -> str:
+    """Return the start and the end of a text, with its line breaks."""
+    text = _without_credentials(Redactor(secret_values()).data(text), is_request=False)
+    if (omitted := len(text) - _HEAD - _TAIL) > 0:
+        text = f"{text[:_HEAD]}\n… {omitted:,} more characters …\n{text[-_TAIL:]}"
+    return printable(text)
+
+
+def _without_credentials(text: str, is_request: bool) -> str:
     def masked(match: re.Match[str]) -> str:
         name, value = match["name"], match["value"]
         is_count = value.isdecimal() and "token" in name.lower()
         is_prose = not is_request and "//" not in name and _PROSE_OR_NUMBER.fullmatch(value)
         return match[0] if is_count or is_prose else f"{name}***"
 
-    start = Redactor(secret_values()).data(_cut(text, EXAMINED))
-    start = re.sub(r"\*{9,}", "********", start)
-    return printable(_cut(_CREDENTIAL.sub(masked, " ".join(start.split())), WIDTH))
+    return _CREDENTIAL.sub(masked, text)
 
 
 def shape_of(text: str) -> str:

@@ -31,6 +31,7 @@ from planc_runtime.pytest_plugin.collection import (
 from planc_runtime.pytest_plugin.collection import (
     pytest_pycollect_makemodule as pytest_pycollect_makemodule,
 )
+from planc_runtime.pytest_plugin.execution import pytest_fixture_setup as pytest_fixture_setup
 from planc_runtime.pytest_plugin.execution import pytest_pyfunc_call as pytest_pyfunc_call
 from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,

@@ -4,8 +4,10 @@ tracebacks.
 
 from __future__ import annotations
 
+import inspect
 import os
 import shlex
+import traceback
 from collections.abc import Generator, Iterator
 from contextlib import AbstractContextManager, chdir, contextmanager, nullcontext, suppress
 from pathlib import Path
@@ -38,6 +40,16 @@ if TYPE_CHECKING:
 
 _SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
 _FOLDER = pytest.StashKey[str]()
+_FIXTURES = pytest.StashKey[dict[object, str]]()
+"""The names of the fixtures that have begun, by their code objects."""
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_fixture_setup(
+    fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
+) -> None:
+    code = getattr(inspect.unwrap(fixturedef.func), "__code__", None)
+    request.config.stash.setdefault(_FIXTURES, {})[code] = fixturedef.argname
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
@@ -249,7 +261,7 @@ def pytest_runtest_makereport(
     vars(report)[NOTE] = ReportNote(
         folder=item.stash.get(_FOLDER, ""),
         is_verdict=failure is not None,
-        exception="" if failure else _redactor().data(_message_of(call)),
+        exception="" if failure else _redactor().data(_message_of(item, call)),
         known_bug="" if reason is None else str(reason) or "it has the tag or mark `xfail`",
         is_strict=is_strict,
     )._asdict()
@@ -295,14 +307,28 @@ def _reject_excused_error(
         report.outcome = "failed"
 
 
-def _message_of(call: pytest.CallInfo[None]) -> str:
+def _message_of(item: pytest.Item, call: pytest.CallInfo[None]) -> str:
     if call.excinfo is None:
         return ""
     error = call.excinfo.value
     if isinstance(error, pytest.FixtureLookupError):
         return f"the fixture `{error.argname}` was not found"
     is_plain = isinstance(error, pytest.skip.Exception | pytest.fail.Exception)
-    return str(error) if is_plain else call.excinfo.exconly()
+    message = str(error) if is_plain else call.excinfo.exconly()
+    if call.when == "call" or isinstance(error, pytest.skip.Exception | pytest.xfail.Exception):
+        return message
+    first, newline, rest = message.partition("\n")
+    places = ", ".join(f"in the fixture `{name}`" for name in _failed_fixtures(item, error))
+    return f"{first} ({places}){newline}{rest}" if places else message
+
+
+def _failed_fixtures(item: pytest.Item, error: BaseException) -> list[str]:
+    """Find them in the traceback, because pytest has no hook around a fixture's teardown."""
+    if isinstance(error, BaseExceptionGroup):
+        return [name for each in error.exceptions for name in _failed_fixtures(item, each)]
+    names = item.config.stash.get(_FIXTURES, {})
+    frames = traceback.walk_tb(error.__traceback__)
+    return [names[frame.f_code] for frame, _ in frames if frame.f_code in names][-1:]
 
 
 def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSummary:

@@ -179,7 +179,8 @@ def _scenario(
 def _exchanges(summary: ScenarioSummary) -> list[Row]:
     later = (example for each in failures_of(summary) for example in each.examples)
     shown = list(dict.fromkeys([*examples_for(summary), *later]))[: 3 * EXAMPLES]
-    return [row for each in shown for row in exchange_rows(each) if row.text]
+    rows = (row for each in shown for row in (*exchange_rows(each), Row("output", each.output)))
+    return [row for row in rows if row.text]
 
 
 def _counterexample(

@@ -216,6 +216,7 @@ class CallExecutor:
             reply = await record_call(
                 self._config, self._topology.world, self._oplog, client, operation, values, called
             )
+        self._oplog.server_errors.record(reply.fields.get("status"), partial(exchange_of, reply))
         if reply.is_turned_away:
             self._oplog.turned_away.append(self.now())
         self._absent_keys.record(client, operation, reply)
@@ -304,6 +305,7 @@ class CallExecutor:
             self._oplog.turned_away.append(self.now())
         self._oplog.http_error_at = began if fields["status"] >= 500 else -inf
         quote = partial(step_exchange, request, node, fields)
+        self._oplog.server_errors.record(fields["status"], quote)
         if must and fields["status"] >= 400:
             raise RequestFailed(f"{request_line} answered {fields['status']}", quote)
         return {**fields, "latency": self._context.now() - began}, quote

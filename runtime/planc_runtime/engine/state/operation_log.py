@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from math import inf
 
+from planc_runtime.engine.state.server_errors import ServerErrors
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
@@ -46,6 +47,7 @@ class OperationLog:
     """Every call of a step, by client and operation, for the invariants across services."""
     turned_away: list[float] = field(default_factory=list)
     """The times at which the requests of steps ended as they do if the service is busy."""
+    server_errors: ServerErrors = field(default_factory=ServerErrors)
     http_error_at: float = -inf
     """When the latest `http` step was sent, if it got a server error."""
     forked: set[str] = field(default_factory=set)

@@ -223,6 +223,10 @@ class StepRunner:
             self._recorder.record_expectation(
                 location, statement_text, verdict, concern_of(expectation)
             )
+        is_quiet = not (self._faults.all or self._phases.blocks or self._phases.load_since)
+        if verdict.result is Result.PASSED and is_quiet:
+            # Later, the order of a node's exceptions no longer tells whose they are.
+            self._oplog.server_errors.accept_latest()
         if self._phases.since == -math.inf or is_invariant(expectation):
             return
         calls = [

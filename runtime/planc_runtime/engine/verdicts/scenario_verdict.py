@@ -336,6 +336,8 @@ class ScenarioOutcome:
             since=since,
             healed=self._settled_at,
             any_line=got_errors and bool(self.faults.all),
+            accepted=self.oplog.server_errors.accepted([x for e in failed for x in e.examples]),
+            unaccepted=self.oplog.server_errors.unaccepted,
         )
         operations, faults = (
             self.oplog.history.operations,

@@ -6,11 +6,13 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.clients.exchange_text import step_exchange
+from planc_runtime.clients.spec import Command
 from planc_runtime.engine.verdicts.failure_message import render
 from planc_runtime.report.plain_text import describe
 from support.running import ran
 
-NODE = r"""import asyncio, json, re, uuid
+NODE = r"""import asyncio, json, re, traceback, uuid
 
 async def main(node):
     restarted = (node.data / "started").exists()
@@ -24,6 +26,12 @@ async def main(node):
                 return 200, "1"
             print(f"request {uuid.uuid4()}: READONLY You can't write to a replica", flush=True)
             return 503, json.dumps({"id": str(uuid.uuid4()), "detail": "the store is frozen"})
+        if path.startswith("/raise"):
+            try:
+                raise KeyError(path[7:])
+            except KeyError:
+                print(traceback.format_exc(), flush=True)
+                return 500, "sorry"
         if path == "/echo":
             return 400, body
         return (200 if path == "/soft" else 422), '{"ok": false, "detail": "postcode is required"}'
@@ -57,6 +65,7 @@ client shop over http on port http {
   receipt()  POST "/soft" json { item: "tea" } returns json
   stock()    GET "/stock"
   echo(text) POST "/echo" json { note: text, password: "open-sesame-1" }
+  boom(word) GET "/raise/{word}"
   buy() flow {
     call stock()
     call order()
@@ -190,3 +199,25 @@ def test_real_processes_programs_and_a_database(failures, tmp_path, monkeypatch)
         assert_explained(summary)
     assert others[0].errors[0].count == others[0].workloads[0].fail
     assert_explained(query, response="no such table")
+
+
+def test_the_exception_of_an_accepted_error_explains_no_later_failure(failures):
+    accepted = 'let r = call shop.boom("wanted")\nexpect r.status == 500\n'
+    ends = ("call shop.order()", 'call shop.boom("bug")', 'expect r.text == "no"')
+    unchecked = 'let r = call shop.boom("wanted")\ncall shop.order()\nexpect r.status == 500'
+
+    logged = [str(each.logged) for each in failures(*(accepted + e for e in ends), unchecked)]
+
+    assert ["wanted" in each for each in logged] == [False, False, True, True]
+    assert "KeyError: 'bug'" in logged[1]
+
+
+def test_a_long_output_is_kept_within_bounds_and_without_credentials():
+    output = "first\n  the cause\npassword:   hunter-2\n" + "noise\n" * 9000 + "summary\nlast"
+
+    kept = step_exchange(Command(["make"]), "", {"exit": 2, "errors": "", "output": output})
+
+    assert kept.response == "exit 2 first … last"
+    assert kept.output.startswith("first\n  the cause\npassword:   ***\n")
+    assert kept.output.endswith("summary\nlast")
+    assert len(kept.output) < 17_000
