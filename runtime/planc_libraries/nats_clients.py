@@ -169,7 +169,8 @@ async def _consumed(connection: Any, stream: Any) -> list[bytes] | None:
     try:
         while len(messages) < count:
             progress.clear()
-            await asyncio.wait_for(progress.wait(), 5)
+            async with asyncio.timeout(5):
+                await progress.wait()
     finally:
         if connection.is_connected:
             await subscription.unsubscribe()

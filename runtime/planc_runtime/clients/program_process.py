@@ -67,7 +67,8 @@ class ProgramProcess(asyncio.SubprocessProtocol):
         try:
             for _ in range(2):
                 with contextlib.suppress(TimeoutError):
-                    await asyncio.wait_for(self.ended.wait(), seconds)
+                    async with asyncio.timeout(seconds):
+                        await self.ended.wait()
                 self.kill()
         finally:
             self.kill()

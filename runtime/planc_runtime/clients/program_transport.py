@@ -152,7 +152,8 @@ class ProgramTransport:
         except (OSError, ValueError) as error:
             raise self._unusable(f"{name!r} cannot be started: {error}") from None
         try:
-            await asyncio.wait_for(process.started.wait(), self.start_timeout)
+            async with asyncio.timeout(self.start_timeout):
+                await process.started.wait()
         except TimeoutError:
             process.kill()
             # Once the program has worked, a fault may be what keeps it from connecting.

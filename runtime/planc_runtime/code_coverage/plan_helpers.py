@@ -87,7 +87,7 @@ def _imported(source: bytes, path: str) -> Iterator[str]:
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            nodes = ast.walk(ast.parse(source))
+            nodes = ast.walk(ast.parse(source))  # noqa: TID251
     except (SyntaxError, ValueError, RecursionError):
         return
     for node in nodes:

@@ -43,7 +43,9 @@ from planc_runtime.engine.verdicts.scenario_verdict import (
 from planc_runtime.errors import OutOfTime, Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
+from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, Protection
 from planc_runtime.history.session_links import write_links
+from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
 from planc_runtime.results.summary import ScenarioVerdict
 
@@ -77,6 +79,7 @@ class Lifecycle:
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed = False
+        PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
             await self._set_up(parameters)
             await self._drive(parameters)
@@ -101,6 +104,16 @@ class Lifecycle:
                 self.missed_deadlines.close()
                 await self._tear_down()
                 self.recorder.close()
+
+    def _protected_seconds(self) -> float:
+        grace = POD_GRACE if isinstance(self.topology.world, ManagesPods) else GRACE
+        return self.time_limit.remaining() + grace
+
+    def _record_abandoned(self, error: PlancError) -> None:
+        summary = self.recorder.summary
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            summary.remarks = list(dict.fromkeys([*summary.remarks, error.message]))
+        record_error(summary, error, self.config.declaration)
 
     async def _set_up(self, parameters: Mapping[str, Any]) -> None:
         """Start the mocks and then all clusters, unless the backend lacks a required fault."""

@@ -176,7 +176,7 @@ def module_map(file: str) -> ModuleMap:
     """Read a module's source map. It is empty if the source is unreadable."""
     source = "".join(linecache.getlines(file))
     try:
-        tree = ast.parse(source)
+        tree = ast.parse(source)  # noqa: TID251
         tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
     except (SyntaxError, ValueError, tokenize.TokenError):
         return ModuleMap()

@@ -102,7 +102,8 @@ class Session:
         if (process := self._process) is not None and process.poll() is None:
             process.send_signal(signal.SIGINT)
             with suppress(TimeoutError):
-                await asyncio.wait_for(_exit_of(process), GRACE_SECONDS)
+                async with asyncio.timeout(GRACE_SECONDS):
+                    await _exit_of(process)
             _kill_group(process)
 
     async def _run(self, process: subprocess.Popen[bytes], progress: int) -> int:

@@ -42,9 +42,11 @@ class SessionServer:
         self._writer = writer
         await self.send(protocol.encode("ready", protocol=protocol.VERSION, planc=version("planc")))
         with suppress(TimeoutError):
-            while message := await asyncio.wait_for(
-                protocol.receive(reader), protocol.SILENCE_SECONDS
-            ):
+            while True:
+                async with asyncio.timeout(protocol.SILENCE_SECONDS):
+                    message = await protocol.receive(reader)
+                if not message:
+                    break
                 if message.kind == "close":
                     return
                 self._handle(message)
@@ -71,7 +73,8 @@ class SessionServer:
         if (writer := self._writer) is not None and not writer.is_closing():
             writer.write(message)
             try:
-                await asyncio.wait_for(writer.drain(), 4 * protocol.SILENCE_SECONDS)
+                async with asyncio.timeout(4 * protocol.SILENCE_SECONDS):
+                    await writer.drain()
             except (ConnectionError, TimeoutError):
                 if not writer.is_closing():
                     writer.transport.abort()

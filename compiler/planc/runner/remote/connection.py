@@ -83,7 +83,8 @@ class Connection(ABC):
         self._stream, self._last, self.problems = stream, [], None
         inbox = self._inboxes[0] = Inbox()
         self._tasks = [asyncio.create_task(self._read(stream)), asyncio.create_task(self._beat())]
-        ready = await asyncio.wait_for(self._receive(inbox), READY_SECONDS)
+        async with asyncio.timeout(READY_SECONDS):
+            ready = await self._receive(inbox)
         self.is_ready = True
         return ready
 

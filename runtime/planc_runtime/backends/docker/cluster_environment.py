@@ -444,4 +444,5 @@ class DockerWorld(WatchedWorld):
             for task in unfinished:
                 task.cancel()
         with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(asyncio.gather(*self._exit_tasks), _STOP_TIMEOUT)
+            async with asyncio.timeout(_STOP_TIMEOUT):
+                await asyncio.gather(*self._exit_tasks)

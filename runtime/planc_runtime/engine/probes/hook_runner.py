@@ -62,7 +62,6 @@ class HookRunner:
     async def _wait_for_outage(self, node: ClusterNode) -> None:
         with contextlib.suppress(TimeoutError):
             while True:
-                # On Python 3.11, `wait_for` drops a cancellation that arrives with the result.
                 async with asyncio.timeout(_PROBE_TIMEOUT):
                     if not await self.readiness.is_ready(node):
                         return

@@ -23,6 +23,7 @@ class TimeLimit:
     _suspensions: int = 0
     _left: float | None = None
     _has_body_ended: bool = False
+    _was_overrun: bool = False
 
     @property
     def call_seconds(self) -> float:
@@ -40,7 +41,16 @@ class TimeLimit:
         now = asyncio.get_running_loop().time()
         return self.is_cancelling or (deadline is not None and now > deadline)
 
+    def remaining(self) -> float:
+        """Return the seconds until the timeout. After a timely end of the body, it starts anew."""
+        if self.timeout is None:
+            return 0.0 if self._was_overrun else self.seconds
+        if (deadline := self.timeout.when()) is None:
+            return self.seconds if self._left is None else self._left
+        return max(0.0, deadline - asyncio.get_running_loop().time())
+
     def end_body(self) -> None:
+        self._was_overrun = self.is_overrun()
         self.timeout, self._has_body_ended = None, True
 
     @asynccontextmanager

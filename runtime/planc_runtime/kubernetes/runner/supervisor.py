@@ -69,7 +69,8 @@ class Supervisor:
             limit=2**26,
         )
         with suppress(TimeoutError):
-            streams = await asyncio.wait_for(connections.get(), CONNECT_SECONDS)
+            async with asyncio.timeout(CONNECT_SECONDS):
+                streams = await connections.get()
             server.close()
             await self._secrets.synced.wait()
             await self._server.serve(*streams)

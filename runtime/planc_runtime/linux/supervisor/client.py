@@ -244,7 +244,8 @@ class SupervisorClient:
         ended: asyncio.Future[None] = self._loop.create_future()
         self._loop.add_reader(watched, _resolve, ended, None)
         try:
-            await asyncio.wait_for(ended, within)
+            async with asyncio.timeout(within):
+                await ended
         except TimeoutError:
             return False
         finally:

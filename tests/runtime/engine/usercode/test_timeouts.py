@@ -1,14 +1,19 @@
-"""A scenario's timeout holds whatever the plan's Python does."""
+"""A scenario's timeout holds whatever the plan's Python or a fault does."""
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import time
 from typing import Any
 
 import pytest
 
 from planc_runtime.backends.sim import watchdog
+from planc_runtime.engine import lifecycle
 from planc_runtime.engine.state import time_limit
+from planc_runtime.faults import injector
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.results.summary import ScenarioVerdict
 
 pytestmark = pytest.mark.process
@@ -62,3 +67,31 @@ def test_the_timeout_holds_on_sim_with_a_frozen_clock(
     summary = user_code(MODULE, body, backend="sim", timeout=0.3)
     assert summary.verdict is ScenarioVerdict.FAILED, summary.because
     assert "the scenario did not end within 0.3 s" in summary.because
+
+
+PAUSE = "planc.pause(planc.all_of(store))"
+IN_BLOCK = f"async with s.over(0.1) as block:\n    block.at(0.0, {PAUSE})"
+
+
+@pytest.mark.parametrize("body", [f"await s.do({PAUSE})", IN_BLOCK], ids=["step", "block"])
+@pytest.mark.parametrize(
+    "stage", [(injector, "apply_fault"), (ActiveFaults, "_heal_handles")], ids=["inject", "heal"]
+)
+@pytest.mark.parametrize("backend", ["sim", pytest.param("local", marks=pytest.mark.nightly)])
+def test_the_timeout_ends_a_fault_that_hangs(
+    user_code: Any,
+    backend: str,
+    stage: tuple[object, str],
+    body: str,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async def hang(*_: object) -> None:
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.Future()
+        await asyncio.Future()
+
+    monkeypatch.setattr(*stage, hang)
+    monkeypatch.setattr(lifecycle, "GRACE", 0.5)
+    summary = user_code(MODULE, body, backend=backend, timeout=0.3)
+    assert summary.verdict is ScenarioVerdict.ERROR, summary.because
+    assert "the fault may still be active" in summary.because
