@@ -2,8 +2,8 @@
 
     plans -> base scenarios     base_scenario_loader, with statement_filter, case_expansion,
                                 invariant_collector, cluster_variants and fault_model
-    base scenario -> trial      schedule_order: opening, then trial_generator, with
-                                parameter_variation and fault_schedule_strategies
+    base scenario -> trial      opening_stage, with opening; then schedule_order, with
+                                trial_generator, parameter_variation and fault_schedule_strategies
     base scenario -> failure    points, which tries a fault at each I/O step
     trial -> trial result       plan_printer, then trial_executor or dask_executor
     failure -> finding          failure_triage, with failure_causes; then failure_confirmation,

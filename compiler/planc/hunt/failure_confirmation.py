@@ -161,7 +161,7 @@ class _Confirmation:
                     yield "It was not replayed, because the hunt ended."
                     yield from _describe_logs(seen)
                     return
-                if not (same := [e for e in result.violations if e.key == self._violation.key]):
+                if not (same := [e for e in result.violations if e.shows(self._violation)]):
                     break
                 failures += 1
                 if failures == _EPISODE_FAILURES or not has_failed:
@@ -311,7 +311,9 @@ class _Confirmation:
             if self._reproduces(result):
                 self._trial, self._result = candidate, result
                 break
-        self._is_need_proven = not (self._is_cut_short and self._result.excess_down)
+        self._is_need_proven = not (
+            self._trial.earlier or (self._is_cut_short and self._result.excess_down)
+        )
 
     def _control_with_other_triggers(self) -> list[str]:
         """Run without the planted bug. If that lacks the step, find a trigger that both reach."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from enum import Enum
 from pathlib import PurePosixPath
 
+from planc.hunt.fault_model import DOWN_KINDS
 from planc.hunt.trial import PlanFile
 from planc.source.load import from_text
 from planc.syntax import nodes as n
@@ -74,7 +75,9 @@ def read_rounds(
         Outcome.INCONCLUSIVE: rounds_of(
             each.line for each in undecided_in_rounds(summary) if each.result != "failed"
         ),
-        Outcome.PASSED: rounds_of(e.line for e in faults if e.hold == "installed" and e.met != 0),
+        Outcome.PASSED: rounds_of(
+            e.line for e in faults if e.hold == "installed" and (e.met != 0 or e.kind in DOWN_KINDS)
+        ),
         Outcome.NO_EFFECT: rounds_of(each.line for each in faults),
     }
     # A run that was killed has not stored its faults.

@@ -71,6 +71,11 @@ class TrialViolation:
         """Identifies the same check in other trials, in which it is on another line."""
         return self.check or self.text
 
+    def shows(self, other: TrialViolation) -> bool:
+        """Return whether both are the same failure. An outage fails whichever check ends first."""
+        is_outage = {self.kind, other.kind} == {ResultKind.NOT_SERVING, ResultKind.MISSED_DEADLINE}
+        return is_outage or self.key == other.key
+
     @property
     def is_runaway(self) -> bool:
         return self.kind is ResultKind.RUNAWAY
