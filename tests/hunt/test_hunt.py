@@ -75,7 +75,7 @@ def test_a_generated_crash_is_found_and_saved_as_a_plan(
     [found] = (starter / "plans/found").iterdir()
     text = found.read_text()
     assert text.startswith("# `expect history is linearizable` did not hold: client ")
-    assert "# Times since the scenario began" in text
+    assert 'scenario "history is linearizable when registers restarts"' in text
     assert "--plant memory_only --runs 2 --seed 3" in text
     assert "\n  simulator 8\n" in text
     assert text.count("\n    at ") == 1

@@ -137,8 +137,8 @@ class _Confirmation:
             notes = [label if self._is_need_proven else unproven, *notes]
         notes = [*notes, self._remark] if self._remark else notes
         path = path or self._store.reserve_path(trial, violation, draft)
-        # The plan of an episode reads as its own timeline.
-        has_timeline = result.timeline and trial.episode is None
+        # The plan of an episode reads as its own timeline, except beside the times of a log.
+        has_timeline = result.timeline and (trial.episode is None or violation.evidence)
         timeline = (_TIMELINE_HEADING, *result.timeline) if has_timeline else ()
         details = (*timeline, *violation.evidence, *notes)
         return replace(
