@@ -9,6 +9,7 @@ from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.fault_model import clusters_of
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.finding_store import FindingStore
+from planc.hunt.opening import episodes
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.scripts import Scripts
 from planc.hunt.points.subjects import subjects_of
@@ -70,6 +71,9 @@ SHAPES = {
     "variables": {"body": "let db = 1s\nlet web = db\nlet pg1 = web\nwait pg1\n" + RUN},
     "same nodes": {"db": DB.replace(" as pg", ""), "body": RUN + "invariant expect n1.running"},
     "node like its cluster": {"db": DB.replace("2 of app as pg", "1 of app as db")},
+    "variables of an episode": {
+        "body": "let good = 1s\nlet child_processes = good\nwait child_processes\n" + RUN
+    },
     "own fault": {
         "head": USE + "fault f() { crash n1 for 1s }",
         "body": "run traffic for 3s { at 1s f() }",
@@ -178,6 +182,16 @@ def assert_compiles(project, base, expected):
 @pytest.mark.parametrize("shape", SHAPES)
 def test_a_finding_names_every_cluster_and_node(tmp_path: Path, shape: str) -> None:
     assert_compiles(*bases_of(tmp_path, **SHAPES[shape]))
+
+
+@pytest.mark.parametrize("shape", ["second use", "aliased stack", "variables of an episode"])
+def test_the_opening_compiles(tmp_path: Path, shape: str) -> None:
+    project, base, expected = bases_of(tmp_path, **SHAPES[shape])
+    *earlier, last = episodes(base, (), is_real=True)
+
+    text = print_plan(replace(last, earlier=tuple(earlier)))
+
+    assert started(project, "plans/trial.plan", text) == expected
 
 
 @pytest.mark.parametrize("block", BLOCKS, ids=lambda block: block.partition("\n")[0])

@@ -49,7 +49,8 @@ async def _healed(fault: FaultHandle) -> int:
 
 async def _hears_nothing(reader: asyncio.StreamReader) -> None:
     with pytest.raises(TimeoutError):
-        await asyncio.wait_for(reader.read(1), 0.3)
+        async with asyncio.timeout(0.3):
+            await reader.read(1)
 
 
 async def _loses_connections(cluster: ClusterFixture, *, ipv6: bool = False) -> None:
