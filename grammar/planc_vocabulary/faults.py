@@ -36,7 +36,6 @@ _PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
 _LETTERS = {
     "nodes": "T", "links": "LINKS", "pattern": "S", "delay": "D", "period": "D", "share": "P%",
     "rate": "R", "size": "SIZE", "count": "N", "signal": "SIGNAL", "hook": "HOOK",
-    "outcome": "OUTCOME",
 }  # fmt: skip
 
 
@@ -71,12 +70,9 @@ class FaultDefinition:
     def form(self) -> str:
         """The syntax for documentation and messages, such as `slow LINKS by D`."""
         by = {"by": "P%" if self.amount == "percent" else "D"}
-        return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], self.plain_sentence)
-
-    @property
-    def plain_sentence(self) -> str:
-        """The template without the outcome, which would only lengthen a message or a suggestion."""
-        return self.sentence.removesuffix(" [with {outcome}]")
+        # Like a trigger, the outcome would only lengthen every message about the fault.
+        plain = self.sentence.removesuffix(" [with {outcome}]")
+        return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], plain)
 
     @property
     def slots(self) -> tuple[str, ...]:

@@ -79,6 +79,13 @@ def test_no_fix_drops_or_reverses_a_part_of_the_line(guess: str, tmp_path: Path)
     assert [each.fix for each in diagnose(scenario(guess), tmp_path)] == [()]
 
 
+def test_an_unknown_outcome_is_not_taken_for_a_file_pattern(tmp_path: Path) -> None:
+    [found] = diagnose(scenario('lose unsynced writes of n1 with "short write"'), tmp_path)
+
+    assert (found.code, found.fix) == ("PLC0130", ())
+    assert found.help.startswith('write "torn write" or ')
+
+
 def test_a_form_that_cannot_compile_here_comes_with_the_reason(tmp_path: Path) -> None:
     [found] = diagnose(scenario("kill the leader"), tmp_path)
 

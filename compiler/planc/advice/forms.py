@@ -76,16 +76,14 @@ def _fault(row: FaultDefinition) -> Form:
         return f"{{{kind}={_EXAMPLES[kind]}}}" if kind in _EXAMPLES else f"{{{kind}}}"
 
     template = (
-        SLOT.sub(slot, row.plain_sentence)
-        .replace(" [", "[ ")
-        .replace("from {nodes}", "from {from}")
+        SLOT.sub(slot, row.sentence).replace(" [", "[ ").replace("from {nodes}", "from {from}")
     )
     if row.kind.startswith("partition"):
         template = "partition {sides}" if row.kind == "partition" else "partition {direction}"
     template += "[ on port {port}]" * (row.category == "link")
     template += "[ for {for}]" * (row.lasts and not row.ends_itself)
     template += "[ every {every}]" * (row.category in ("node", "pod"))
-    words = {word for word in SLOT.sub("", row.plain_sentence).split() if word.isalpha()}
+    words = {word for word in SLOT.sub("", row.sentence).split() if word.isalpha()}
     words = {word for word in words if not is_filler(word)}
     also = _SUBJECTS.get(row.category, set()) | (words & _IMPLIED)
     return Form(template, frozenset(words - _IMPLIED), frozenset(also), is_fault=True)

@@ -17,8 +17,10 @@ from planc.advice.slots import AMOUNTS, Slots
 from planc.advice.words import is_filler, stem
 from planc.diagnostics import nearest
 from planc.syntax.foreign_syntax_rewrites import normalize
+from planc_vocabulary.disk_outcomes import DiskOutcome
 
 _PREFIX = re.compile(r"(?:(?:at|weight) (?!least|most)\S+ |invariant )?")
+_BARE_OUTCOME = re.compile(rf"(?<=\bwith )({'|'.join(DiskOutcome)})( \d+)?(?=$| for )")
 _JITTER = re.compile(
     r"\b(\d[\d.]*[a-z]+),? (?:(?:with|and) )?(?:jitter(?: of)? (\d[\w.]*)|(\d[\w.]*) jitter)"
 )
@@ -85,6 +87,7 @@ def _rank_statement(line: str, names: PlanNames, inside: str) -> list[Candidate]
     rest = line[len(prefix) :]
     readings = [(normalize(f"expect {rest.removeprefix('expect ')}", inside), True)]
     if not rest.startswith("expect"):
+        rest = _BARE_OUTCOME.sub(r'"\g<0>"', rest)
         readings.insert(0, (_JITTER.sub(r"\1 +/- \2\3", rest), False))
     candidates = []
     for text, checks in readings:

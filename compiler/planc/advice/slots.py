@@ -20,6 +20,8 @@ _ROLES = {
     "within": "for", "every": "every", "after": "start", "in": "start", "at": "start",
 }  # fmt: skip
 """The role of a duration in an action, by the word before it."""
+_MARKED = ("from", "outcome")
+"""The slots that know their value by the word before it, and so are filled first."""
 _MIRRORED = str.maketrans("<>", "><")
 _OPTIONAL = re.compile(r"\[([^\]]*)\]")
 
@@ -40,7 +42,9 @@ class Slots:
         """Return the statement, or None if a slot stays empty or a value is left over."""
         optional = {s[1] for part in _OPTIONAL.findall(self.form.template) for s in SLOT.finditer(part)}  # fmt: skip  # noqa: E501
         found = {}
-        for slot in sorted(SLOT.finditer(self.form.template), key=lambda each: each[1] != "from"):
+        for slot in sorted(
+            SLOT.finditer(self.form.template), key=lambda each: each[1] not in _MARKED
+        ):
             kind, default = slot[1], slot[2]
             value = self._value(kind, required=kind not in optional)
             if value is None and default is not None:
@@ -86,6 +90,8 @@ class Slots:
             case "from":
                 several = sum(each.kind == "nodes" for each in self.left) > 1
                 return self._take("nodes", lambda clue: several and clue.before == "from")
+            case "outcome":
+                return self._take("text", lambda clue: clue.before == "with")
             case "pattern":
                 return self._take("text")
             case "escaped":
