@@ -49,7 +49,13 @@ def loop(*statements, times=10):
 
 
 CASES = {
-    "a leak": (loop(LEAK, CHECK), "failed", "in 40 samples"),
+    "a leak": (loop(LEAK, CHECK), "failed", "in 32 samples"),
+    "a fast leak with a hard limit": (
+        loop(*['call c.say("hold 50") on n1'] * 2, CHECK), "failed", "in 22 samples",
+    ),
+    "a leak that breaks a step": (
+        loop(f"wait until {LEAK} has value < 9 within 1s", CHECK), "failed", "in 8 samples",
+    ),
     "a pool": (loop('call c.say("hold 20") on n1', CHECK), "passed", "ran 27 times"),
     "closing": (loop('call c.say("linger 0.5") on n1', CHECK), "passed", "in 10 samples"),
     "one of two": (loop(LEAK, "expect open_files(store) levels off"), "failed", "on n1 grew"),
@@ -63,7 +69,7 @@ CASES = {
     "a calm loop follows": (f"{loop(LEAK, CHECK)}; {loop(CHECK)}", "failed", "grew"),
     "written out": ("; ".join([LEAK, CHECK] * 5), "failed", "in 5 samples"),
     "in a block": (f"over 1s {{ repeat every 100ms {{ {LEAK}; {CHECK} }} }}", "failed", "grew"),
-    "a short inner loop": (loop(LEAK, loop(CHECK, times=2)), "failed", "in 80 samples"),
+    "a short inner loop": (loop(LEAK, loop(CHECK, times=2)), "failed", "in 62 samples"),
     "a long inner loop": (loop(LEAK, loop(CHECK)), "inconclusive", "outer loop"),
     "too few": (loop(CHECK, times=4), "inconclusive", "needs 5 samples"),
     "restarts": (loop(RESTART, LEAK, CHECK), "inconclusive", "hide a leak"),

@@ -48,6 +48,10 @@ _TOP_LEVEL_ONLY: tuple[tuple[type[n.Node], str], ...] = (
 
 def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
     """Return the diagnostic name, message and help if the statement is not allowed here."""
+    match node:
+        case n.Expect(invariant=True, expectation=n.ExpectLevelsOff()):
+            message = "`levels off` needs the samples of its loop, so it cannot be an invariant"
+            return "misplaced-step", message, "remove `invariant`"
     if context.kind == "scenario":
         if isinstance(node, n.At):
             return (

@@ -162,7 +162,7 @@ class Lifecycle:
             async with early_end:
                 self.recorder.end_scenario = lambda: early_end.reschedule(0)
                 await declaration.body(self.interpreter, **bound(declaration, parameters))
-                self.interpreter.finish_body()
+                self.interpreter.finish_body(completed=True)
         except TimeoutError:
             if not early_end.expired():
                 raise
@@ -177,6 +177,8 @@ class Lifecycle:
     async def _check(self, body_end: float | None) -> None:
         """Check what remains and determine the verdict. `body_end` is None after an error."""
         self.recorder.emit("scenario", phase="check")
+        if body_end is None:
+            self.interpreter.finish_body(completed=False)
         await self.interpreter.check_invariants()
         if body_end is not None and self.config.options.points is None:
             await self.recovery.check()

@@ -111,8 +111,8 @@ class Interpreter:
         await self._injector.finish_armed()
         self._has_run_first_statement = bool(faults)
 
-    def finish_body(self) -> None:
-        self._steps.finish()
+    def finish_body(self, *, completed: bool) -> None:
+        self._steps.finish(completed=completed)
 
     async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""

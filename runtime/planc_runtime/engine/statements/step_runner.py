@@ -115,10 +115,12 @@ class StepRunner:
         if self._leak_checks:
             yield from self._leak_checks.extra_rounds(count, taken_before)
 
-    def finish(self) -> None:
+    def finish(self, *, completed: bool) -> None:
         """Record the verdicts that had to wait for the end of the body."""
-        if self._leak_checks:
+        if self._leak_checks and completed:
             self._leak_checks.finish()
+        elif self._leak_checks:
+            self._leak_checks.abandon()
 
     async def wait(self, seconds: Any) -> None:
         await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._context.scope())))

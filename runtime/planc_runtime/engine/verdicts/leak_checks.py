@@ -15,11 +15,14 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.expectations import LevelsOff
+from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
 
 _WANTED = "it stops growing with the repetitions"
 _SHOWN = 40
+_LEVEL = (Trend.SETTLED, Trend.LEVEL)
+_DESCRIPTORS = ("connections", "open_files")
 
 
 @dataclass(eq=False, slots=True)
@@ -58,9 +61,16 @@ class _Series:
             return "the value was computed only once; read it inside the loop"
         return ""
 
-    def needs_samples(self) -> bool:
-        trend = self.worst()[0]
-        return trend is Trend.GROWING or (trend is not Trend.SETTLED and not self.doubt())
+    def needs_samples(self, planned: int, largest_pool: int) -> bool:
+        """`planned` is the number of samples before the extra rounds."""
+        trend, _, values = self.worst()
+        if trend is not Trend.GROWING:
+            return trend is not Trend.SETTLED and not self.doubt()
+        # A fast leak must be reported before it reaches a hard limit, where it would level off.
+        # Other numbers have no unit in which the size of a pool is known.
+        sampled = self.expectation.sampled
+        is_count = isinstance(sampled, Probe) and sampled.what in _DESCRIPTORS
+        return not is_count or min(values[-2:]) - max(values[:planned]) <= largest_pool
 
     def verdict(self, cut_short: str) -> Verdict:
         trend, name, values = self.worst()
@@ -72,7 +82,7 @@ class _Series:
             measured = f"{name} grew {course}, and was still growing"
             return Verdict(Result.FAILED, measured, _WANTED, evidence, data, symptom="leak")
         doubt = self.doubt()
-        if not doubt and trend in (Trend.SETTLED, Trend.LEVEL):
+        if not doubt and trend in _LEVEL:
             return Verdict(Result.PASSED, f"{name} went {course}, and is level", _WANTED, (), data)
         doubt = (
             doubt
@@ -117,11 +127,19 @@ class LeakChecks:
             if series.first >= taken_before and len(series.samples) >= LEVEL_SAMPLES
         }
         # The statements after the loop need time too.
-        reserve, rounds, most, cut_short = self._time_left() / 2, count, count * LOOP_EXTENSION, ""
+        reserve, rounds, most = self._time_left() / 2, count, count * LOOP_EXTENSION
+        cut_short: dict[_Series, str] = {}
         summary, name = self.recorder.summary, ""
-        while rounds < most and (growing := [e for e in own.values() if e.needs_samples()]):
+        planned = {series: len(series.samples) for series in own.values()}
+        while rounds < most:
+            growing = [e for e in own.values() if e.needs_samples(planned[e], most)]
+            has_leak = any(e not in growing and e.worst()[0] is Trend.GROWING for e in planned)
+            if has_leak or not growing:
+                cut_short = dict.fromkeys(growing, "another leak ended the loop")
+                break
             if self._time_left() < reserve:
-                cut_short = "raise the scenario's `timeout`, which left no time for more rounds"
+                advice = "raise the scenario's `timeout`, which left no time for more rounds"
+                cut_short = dict.fromkeys(growing, advice)
                 break
             name = growing[0].worst()[1]
             text = f"round {rounds + 1} of at most {most}, because {name} may still grow"
@@ -134,7 +152,7 @@ class LeakChecks:
             )
         for key, series in own.items():
             self._ends.setdefault(key, replace(series, samples=[])).samples += series.samples[-1:]
-            self._record(self._open.pop(key), cut_short)
+            self._record(self._open.pop(key), cut_short.get(series, ""))
 
     def finish(self) -> None:
         """Record the remaining verdicts. Statements that ran once form one series per subject."""
@@ -150,6 +168,12 @@ class LeakChecks:
         for series in self._ends.values():
             if series.worst()[0] is Trend.GROWING:
                 self._record(series, "it grows with the outer loop, so write it in that one")
+
+    def abandon(self) -> None:
+        """Show the values that were growing when a step failed, which a leak may have caused."""
+        for series in self._open.values():
+            if len(series.samples) >= LEVEL_SAMPLES and series.worst()[0] not in _LEVEL:
+                self._record(series, "the scenario ended before its last sample")
 
     def _record(self, series: _Series, cut_short: str = "") -> None:
         text = f"expect {series.expectation.describe()}"
