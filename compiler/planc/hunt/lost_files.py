@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, TypeVar
 
 from planc.hunt.syntax_node_helpers import GENERATED
 from planc.hunt.trial import FaultScript, Trial
@@ -12,6 +12,7 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, with_fields
 from planc_vocabulary.rolled_back import RolledBack, describe_changes, pattern_for
 
+_T = TypeVar("_T")
 _NOT_IN_STRING = str.maketrans(dict.fromkeys('"\\{}\n', "?"))
 
 
@@ -23,19 +24,21 @@ def describe_lost_files(
     The finding keeps its whole power cut, because a fix may give the files other names.
     """
     # The points stage tries a power cut only where a crash has passed.
-    if trial.script is None and fails(_with_power_cuts(trial, kind="crash", pattern=None)):
+    if trial.script is None and fails(
+        _with_power_cuts(trial, kind="crash", pattern=None, amount=None)
+    ):
         return "It also fails with a crash in place of the power cut."
     files = list(dict.fromkeys(each.path for each in changes))
-    kept = _fewest(files, lambda some: fails(_losing_only(trial, some)))
+    kept = fewest(files, lambda some: fails(_losing_only(trial, some)))
     described = describe_changes([*dict.fromkeys(e for e in changes if e.path in kept)])
     if kept == files:
         return f"The power cut rolled back {described}."
     return f"Of {len(files)} files with unsynced changes, it is enough to lose {described}."
 
 
-def _fewest(files: Sequence[str], fails: Callable[[Sequence[str]], bool]) -> list[str]:
+def fewest(items: Sequence[_T], fails: Callable[[Sequence[_T]], bool]) -> list[_T]:
     """Remove chunks of decreasing size, as delta debugging does."""
-    kept, size = list(files), len(files)
+    kept, size = list(items), len(items)
     while size > 1:
         size = -(-size // 2)
         for chunk in [kept[start : start + size] for start in range(0, len(kept), size)]:

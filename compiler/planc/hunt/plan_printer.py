@@ -12,7 +12,7 @@ from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.opening import hurried
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
-from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
@@ -133,11 +133,13 @@ class _PlanPrinter:
             yield self._syntax.text(step)
         elif step is self._trial.base.target_load and self._trial.script and self._trial.schedule:
             script, text = self._trial.script, self._syntax.text
-            [line] = self._load(step, None, ())
+            yield from map(text, script.before_load)
+            [line] = self._load(step, self._trial.load_duration, ())
             during = [*map(text, script.during_load)]
             yield from (f"{line} {{", *during, "}") if during else (line,)
             yield from (*map(text, script.after_load), "")
         elif step is self._trial.base.target_load:
+            yield from map(self._syntax.text, (self._trial.script or FaultScript()).control)
             yield from self._round(self._trial)
             yield ""
         else:

@@ -32,6 +32,8 @@ class SentOperation:
     cluster: str
     key_name: str
     uses_keys: bool
+    key_count: int | None
+    """None if it is not written as a number."""
     settings: tuple[str, ...]
     """The lines of its workload that concern neither the amount of load nor the mix."""
     large_settings: tuple[str, ...]
@@ -81,6 +83,7 @@ def _of_workload(
             text(node.cluster),
             key_name,
             uses_keys(meaning),
+            int(count) if count.isdecimal() else None,
             (*common, *own, *usual),
             (*common, *own, *large),
         )

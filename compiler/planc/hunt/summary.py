@@ -96,7 +96,7 @@ def summary_lines(
     stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
 ) -> Iterator[str]:
     """Yield the lines of the report. `coverage` includes that of the corpus, if there is one."""
-    yield from (each.statement() for each in stats.points)
+    yield from (each.full_statement() for each in stats.points)
     if not stats.only_points:
         yield from _gaps_of_schedules(stats, coverage, bases)
     yield from _closing_lines(stats, bases)

@@ -21,6 +21,10 @@ class FaultScript(NamedTuple):
     at_start: tuple[n.Node, ...] = ()
     during_load: tuple[n.Node, ...] = ()
     after_load: tuple[n.Node, ...] = ()
+    before_load: tuple[n.Node, ...] = ()
+    """The earlier operations and faults that it needs."""
+    control: tuple[n.Node, ...] = ()
+    """The same without the faults. It is all that remains if the schedule is emptied."""
 
 
 @dataclass(frozen=True)

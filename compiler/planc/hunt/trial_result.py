@@ -108,6 +108,8 @@ class TrialResult:
     """Whether a fault was not injected, as when the step of its trigger did not come."""
     rolled_back: tuple[RolledBack, ...] = ()
     """The changes that the power cuts of a failed trial undid."""
+    faults: tuple[FaultSummary, ...] = field(default=(), compare=False)
+    """The records of the faults of a trial with a script."""
     fault_count: int = 0
     """The number of faults that the run has reached."""
     doubts: tuple[str, ...] = ()
@@ -177,6 +179,7 @@ def read_trial_result(
         folder=folder,
         rounds=read_rounds(plan, summary, events),
         rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
+        faults=tuple(summary.faults) if trial.script else (),
         fault_count=len(summary.faults),
         doubts=(
             *(f"`{each.text}`: {each.measured}" for each in undecided),

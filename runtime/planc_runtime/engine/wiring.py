@@ -398,11 +398,15 @@ def assemble(
     interpreter_of: Callable[..., Interpreter] = Interpreter
     if config.options.points is not None:
         # Imported late, because only a hunt needs it.
+        from planc_runtime.engine.points.load_tracer import LoadTracer
         from planc_runtime.engine.points.point_probe import PointProbe
         from planc_runtime.engine.points.trial_loop import TrialLoop
+        from planc_runtime.results.failure_points import Exploration
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
-        interpreter_of = partial(TrialLoop, probe, recovery, cross_service_checks())
+        is_load = Exploration.read(config.options.points).assignment.is_load
+        explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
+        interpreter_of = partial(explorer_of, probe, recovery, cross_service_checks())
     elif config.options.quick_until is not None:
         from planc_runtime.engine.points.round_checks import RoundChecks
 

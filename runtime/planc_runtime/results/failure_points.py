@@ -1,4 +1,4 @@
-"""The record of what a hunt knows about the failure points of one operation or one recovery.
+"""The record of what a hunt knows about the failure points of one operation, load or start.
 
 The hunt writes it for a run, which continues it and writes it back before each trial. It therefore
 survives the cluster, which a violation makes useless for further trials.
@@ -6,18 +6,39 @@ survives the cluster, which a violation makes useless for further trials.
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable
 from enum import StrEnum
 from pathlib import Path
+from typing import NamedTuple
 
 from pydantic import Field
 
 from planc_runtime.results.json_record import Record, read_record, write_record
+from planc_runtime.results.summary import FaultSummary
 from planc_vocabulary.io_steps import Moment, Verb
 
 _VERSION = 1
 _MAX_MARGIN = 0.5
 DOWNTIME = 0.05
 """The seconds for which the fault of a trial lasts."""
+WINDOW = 1.2
+"""Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
+and flushers run once a second."""
+
+
+class Phase(StrEnum):
+    """A part of the run that traces the whole load. A `mark` with its value begins it."""
+
+    FIRST_LOAD = "in the first load"
+    LOAD = "under load"
+    AFTER_LOAD = "after the load"
+    STOP = "in a stop"
+    START = "in the start after a stop"
+    # The rest have no points. They show which steps other subjects cover, and which are timers.
+    OPERATIONS = "in single operations"
+    RECOVERY = "in a recovery"
+    IDLE = "while idle"
+    UNTRACED = "untraced"
 
 
 class Point(Record):
@@ -36,6 +57,14 @@ class Point(Record):
     apart. `occurrence` then counts the steps with that value."""
     is_rare: bool = False
     """Whether most traces lacked it."""
+    phase: Phase | None = None
+    """This and the following fields are set for the points of the whole load."""
+    seconds: float = 0.0
+    """Its time since its phase began."""
+    frequency: int = 1
+    """The number of steps with its name in its phase."""
+    ends_series: bool = False
+    """Whether the node's next step is one that every operation makes, or there is none."""
 
     @property
     def action(self) -> str:
@@ -43,7 +72,8 @@ class Point(Record):
         return f'{self.verb} "{self.label}"{number}'
 
     def __str__(self) -> str:
-        return f"{self.node} {self.action}" + (f" to {self.peer}" if self.peer else "")
+        parts = (self.node, self.action, self.peer and f"to {self.peer}", self.phase)
+        return " ".join(filter(None, parts))
 
 
 class TrialOutcome(StrEnum):
@@ -53,7 +83,18 @@ class TrialOutcome(StrEnum):
     PASSED = "passed"
     INCONCLUSIVE = "inconclusive"
     FAILED = "failed"
-    """It has failed again on a new cluster."""
+
+
+class Rank(NamedTuple):
+    """The place of a trial in the order of its subject, lowest first."""
+
+    is_stock: bool = False
+    is_postponed: bool = False
+    """Whether the same fault has failed elsewhere. It is likely to fail for the same reason."""
+    is_store: bool = False
+    tier: int = 0
+    kind: int = 0
+    frequency: int = 0
 
 
 class PointTrial(Record):
@@ -63,12 +104,21 @@ class PointTrial(Record):
     moment: Moment
     target: str
     """The node that the fault hits. For a lost message, it is the server of the connection."""
+    partial: str = ""
+    """The partial outcome of a disk fault, as a plan names it after `with`."""
+    files: str = ""
+    """The pattern of the only files whose changes a power cut loses."""
+    rank: Rank = Rank()
+    is_alone: bool = False
+    """Whether it needs a cluster of its own, because its step depends on all that came before."""
     restart: str = ""
     """The fault that follows a disk error, so that the node has only its disk to go by."""
     goes_on: bool = False
     """Whether another operation precedes that restart."""
     outcome: TrialOutcome = TrialOutcome.NOT_TRIED
     reason: str = ""
+    evidence: list[str] = Field(default_factory=list)
+    """What a failure has shown, such as the end of the log of a node that exited."""
     attempts: int = 0
     is_patient: bool = False
     """Whether its checks take their whole bounds, instead of ending as soon as they hold."""
@@ -87,8 +137,14 @@ class Assignment(Record):
     """The node whose recovery after the operation is explored, instead of the operation."""
     is_first_start: bool = False
     """Whether to trace the first start of all nodes instead. Its trials need a cluster each."""
+    is_load: bool = False
+    """Whether to trace the phases before the loop instead. Their trials need a cluster each too."""
     faults: dict[str, list[str]]
     """The kinds of faults that each node may get."""
+    stock: list[str] = Field(default_factory=list)
+    """The nodes whose own bugs the project cannot fix."""
+    restarts: bool = True
+    """False if the checks do not even survive a restart between operations."""
     seconds: float
     """The wall-clock time after which no trial starts."""
 
@@ -99,7 +155,6 @@ class Exploration(Record):
     points: list[Point] = Field(default_factory=list)
     """In the order of time."""
     trials: list[PointTrial] = Field(default_factory=list)
-    """In the order in which they are tried."""
     background: list[Point] = Field(default_factory=list)
     """The steps that the idle cluster makes, and that could not be attributed to the operation."""
     blind_spots: list[str] = Field(default_factory=list)
@@ -113,12 +168,23 @@ class Exploration(Record):
     """The same for the operation, even if it only precedes a recovery."""
     batch: list[int] = Field(default_factory=list)
     """The trials whose faults have hit the cluster of the last run, in order."""
+    rounds: int = 0
+    """The iterations that the last run began, with or without a fault."""
+    was_hasty: bool = False
+    """Whether the last of them cut a wait short or ended on a suspicion. A failure is then no proof
+    of a violation."""
     is_verified: bool = False
     """Whether all checks held with their whole bounds after the last trial of `batch`."""
 
     @property
     def untried(self) -> list[PointTrial]:
-        return [each for each in self.trials if each.outcome is TrialOutcome.NOT_TRIED]
+        """The most promising first."""
+        untried = (each for each in self.trials if each.outcome is TrialOutcome.NOT_TRIED)
+        return sorted(untried, key=lambda each: each.rank)
+
+    @property
+    def untried_in_loop(self) -> list[PointTrial]:
+        return [each for each in self.untried if not each.is_alone]
 
     @property
     def settled_after(self) -> float:
@@ -131,3 +197,14 @@ class Exploration(Record):
 
     def write(self, path: Path) -> None:
         write_record(path, self)
+
+
+def restart_kind(allowed: Collection[str]) -> str:
+    """Return the mildest of some faults that leaves a node only its disk to go by, or ""."""
+    return next((each for each in ("crash", "lose_unsynced") if each in allowed), "")
+
+
+def doubt_about(faults: Iterable[FaultSummary]) -> str:
+    """Return why a trial with these faults proves nothing although its checks held, or ""."""
+    doubtful = (each for each in faults if each.hold == "indeterminate")
+    return next((f"its fault was {each.hold.value}: {each.proof}" for each in doubtful), "")

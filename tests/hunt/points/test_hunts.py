@@ -40,12 +40,12 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
 
     assert done.status == 0, done.out
     heartbeats = 'api sends "GET /ping" to db, db answers "GET /ping" to api'
-    place = f"place: 8 of 8 points, 21 trials; not covered: {heartbeats} (the idle cluster"
-    assert place in done.out
-    assert "recovery of db: 5 of 5 points, 6 trials\n" in done.out
+    place = f"place: 8 of 8 points, 28 trials; not covered: {heartbeats} (the idle cluster"
+    assert "place: 8 of 8 points, 28 trials; not covered: power cut, idle steps\n" in done.out
+    assert "recovery of db: 5 of 5 points, 21 trials; not covered: power cut\n" in done.out
     assert "start-up: 10 of 10 points, 11 trials" in done.out
     junit = ET.parse("reports/hunted/points/junit.xml").getroot()
-    assert (junit.get("tests"), junit.get("failures")) == ("4", "0")
+    assert (junit.get("tests"), junit.get("failures")) == ("5", "0")
     assert junit.findtext(".//testcase[@name='place']/system-out", "").startswith(place)
     page = Path("reports/hunted/points/index.html").read_text()
     assert page.count('data-outcome="passed"') == 8 + 5 + 10
@@ -58,7 +58,7 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
         ("in_place", 'crash db before it writes "orders"', "sim"),
         ("compacts_in_place", 'crash db before it writes "orders"', "sim"),
         pytest.param("no_deduplication", "cut connections of db before it", "sim", marks=NIGHTLY),
-        pytest.param("ignores_errors", "fill disk of db before it creates", "sim", marks=NIGHTLY),
+        pytest.param("ignores_errors", "fill disk of db before it", "sim", marks=NIGHTLY),
         pytest.param("stale_lock", "crash db before it", "sim", marks=NIGHTLY),
         pytest.param("ignores_failed_sync", "fail fsync of db before it", "sim", marks=NIGHTLY),
         pytest.param("torn_version", 'crash db before it writes "VERSION"', "sim", marks=NIGHTLY),
@@ -89,20 +89,20 @@ def test_an_unsynced_file_of_the_start_is_named_and_hides_no_other_point(planc: 
 
     text = words(findings()[0])
     assert "it is enough to lose the writes to KEY." in text
-    assert "place: 8 of 8 points, 30 trials, 1 failed" in done.out
+    assert re.search(r"place: 8 of 8 points, \d+ trials, 1 failed", done.out), done.out
 
 
-def test_a_check_that_needs_the_whole_load_is_no_finding_and_no_pass(planc: Planc) -> None:
+def test_a_check_that_needs_more_load_is_no_finding_and_no_pass(planc: Planc) -> None:
     plan = Path("plans/shop.plan")
-    check = "  invariant expect call shop.orders() on fronts has count(value) > 10\n}\n"
+    check = "  invariant expect call shop.orders() on fronts has count(value) > 100\n}\n"
     plan.write_text(plan.read_text().removesuffix("}\n") + check)
     Path("planc.yaml").write_text("hunt: {faults: [cut]}")
 
     done = planc(*HUNT, "--points")
 
     assert (done.status, findings()) == (3, [])
-    assert "count(value) > 10` (it fails without a fault)" in done.out
-    assert ET.parse("reports/hunted/points/junit.xml").getroot().get("failures") == "1"
+    assert "count(value) > 100` (it fails without a fault)" in Path("reports/hunt.md").read_text()
+    assert ET.parse("reports/hunted/points/junit.xml").getroot().get("failures") == "2"
 
 
 def test_the_stage_alone_takes_no_number_of_schedules(planc: Planc) -> None:

@@ -13,6 +13,7 @@ from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.coverage import PointCoverage
+from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
 from planc.hunt.search import Search, Stage
 from planc.hunt.stats import HuntStats
@@ -20,9 +21,12 @@ from planc.hunt.summary import exit_status
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.failure_points import Assignment, Exploration, Point, PointTrial
 from planc_runtime.results.failure_points import TrialOutcome as Outcome
+from planc_runtime.results.summary import FaultSummary
 
 PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))
 LABELS = ("a", "b", "c")
@@ -41,23 +45,27 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 class Executor:
     """The operation writes three files. `fails` gets the trials of a cluster, `alone` a plan."""
 
-    backend, stops = "sim", 0
+    backend, stops, is_hasty = "sim", 0, False
 
     def __init__(self, fails: Callable[[list[PointTrial]], bool], alone: Callable[[str], bool]):
         self.fails, self.alone = fails, alone
 
     def run(self, trial: Trial, finding: object, cancel: object) -> TrialResult:
+        shutil.rmtree("run", ignore_errors=True)
         if trial.exploration is None:
             return FAILED if self.alone(" ".join(print_plan(trial).split())) else PASSED
         known = trial.exploration.model_copy(update={"batch": [], "is_verified": False}, deep=True)
-        if not (known.is_traced or known.assignment.recovering or known.assignment.is_first_start):
+        task, known.was_hasty = known.assignment, self.is_hasty
+        if not (known.is_traced or task.recovering or task.is_first_start or task.is_load):
             known.points = [Point(node="db", verb="writes", label=each) for each in LABELS]
             known.trials = [crash(point) for point in range(len(LABELS))]
         known.is_traced = True
         for each in known.untried:
             known.batch.append(each.point)
             if self.fails([known.trials[index] for index in known.batch]):
-                return replace(FAILED, exploration=known)
+                Path("run/logs").mkdir(parents=True, exist_ok=True)
+                Path("run/logs/db.log").write_text("the cause")
+                return replace(FAILED, exploration=known, folder=Path("run"))
             each.outcome = Outcome.PASSED
         known.is_verified = True
         return replace(PASSED, exploration=known)
@@ -73,7 +81,9 @@ def hunt(executor: Executor, *stages: Stage, runs: int | None = None) -> HuntSta
         load_base_scenarios(project, ["plans/shop.plan"]),
         FindingStore(project, None, ""),
     )
-    search = Search(bases, executor, store, 1, None, (), Budget(runs), None, stages)
+    search = Search(
+        bases, executor, store, 1, None, (), Budget(runs), UnresolvedSchedules(Path("kept")), stages
+    )
     return search.run(1, lambda _: None, lambda _: None)
 
 
@@ -81,10 +91,28 @@ def outcomes(stats: HuntStats) -> list[str]:
     return [each.outcome for each in stats.points[0].trials]
 
 
-def test_a_failure_that_no_new_cluster_repeats_is_neither_a_finding_nor_a_pass() -> None:
+def test_a_failure_that_no_new_cluster_repeats_keeps_its_logs_and_earlier_trials() -> None:
     stats = hunt(Executor(lambda batch: batch[-1].point == 1, lambda _: False), Stage.POINTS)
-    assert outcomes(stats) == ["passed", "inconclusive", "passed"]
-    assert (stats.findings, exit_status(stats)) == ([], 3)
+    assert outcomes(stats) == ["passed", "failed", "passed"]
+    [finding] = stats.findings
+    assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, True, False]
+    assert Path("kept/unconfirmed_1/logs/db.log").read_text() == "the cause"
+
+
+def test_a_failure_that_only_a_shortened_wait_causes_is_no_finding() -> None:
+    executor = Executor(lambda batch: not batch[-1].is_patient, lambda _: False)
+    executor.is_hasty = True
+    stats = hunt(executor, Stage.POINTS)
+    assert (outcomes(stats), exit_status(stats)) == (["passed"] * 3, 0)
+
+
+def test_a_finding_keeps_only_the_earlier_faults_that_it_needs() -> None:
+    def alone(text: str) -> bool:
+        return 'writes "a"' in text and 'writes "c"' in text
+
+    [finding] = hunt(Executor(lambda batch: len(batch) == 3, alone), Stage.POINTS).findings
+    assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, False, True]
+    assert "run customers" not in finding.plan.text
 
 
 def test_a_late_violation_is_blamed_on_the_trial_that_caused_it() -> None:
@@ -100,7 +128,7 @@ def test_damage_that_only_the_next_crash_reveals_is_found_with_a_second_crash() 
         return [each.point for each in batch[-2:]] == [0, 1]
 
     def alone(text: str) -> bool:
-        return 'writes "a"' in text and "when db.running" in text
+        return "crash db for 50ms" in text.partition('writes "a"')[2]
 
     stats = hunt(Executor(fails, alone), Stage.POINTS)
     assert (outcomes(stats), len(stats.findings)) == (["failed", "passed", "passed"], 1)
@@ -114,6 +142,15 @@ def test_a_failure_of_the_opening_waits_for_a_point_that_explains_it(has_point: 
     executor = Executor(lambda batch: has_point and batch[-1].point == 1, alone)
     [finding] = hunt(executor, *Stage, runs=4).findings
     assert ('before it writes "b"' in finding.plan.text) == has_point
+
+
+def test_an_indeterminate_power_cut_is_no_pass() -> None:
+    known = Exploration(
+        assignment=Assignment(loop_line=1, workload="w", sequel="v", faults={}, seconds=1)
+    )
+    cut = FaultSummary.model_construct(hold=InjectionStatus.INDETERMINATE, proof="a mapped file")
+    result = TrialResult("inconclusive", faults=(cut,))
+    assert why_no_pass(result, known) == "its fault was indeterminate: a mapped file"
 
 
 def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path: Path) -> None:
@@ -132,11 +169,17 @@ def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path
     coverage = PointCoverage("place", known)
 
     assert coverage.statement() == (
+        "place: 1 of 3 points, 2 of 4 trials; not covered: TLS from api to billing, power cut "
+        "and 2 more"
+    )
+    assert coverage.full_statement() == (
         "place: 1 of 3 points, 2 of 4 trials; not covered: TLS from api to billing; "
         'db writes "b" (crash: the hunt ended first); '
-        'db writes "<script>" (crash: the step was traced, but did not come again)'
+        'db writes "<script>" (crash: the step was traced, but did not come again); '
+        "power cut, full disk, failed sync (the fault model does not have it)"
     )
     write_reports(tmp_path / "out", [coverage], is_required=True)
     page = (tmp_path / "out/index.html").read_text()
+    assert "<h1>Failure points: inconclusive" in page
     assert (page.count('data-outcome="untried"'), "<script>" in page) == (2, False)
     assert 'type="inconclusive"' in (tmp_path / "out/junit.xml").read_text()

@@ -1,7 +1,7 @@
-"""The stage of `planc hunt` that injects a fault at each I/O step of an operation or a recovery.
+"""The stage of `planc hunt` with a fault at each I/O step of an operation, a load or a start.
 
 base scenario -> subjects       subjects
-subject -> exploration          scripts, then `planc_runtime.engine.points` in a run
-failed trial -> failure         stage, which repeats it as a plan on a new cluster
+subject -> exploration          scenario_parts, cases and scripts, then `engine.points` in a run
+failed trial -> failure         stage, and reproduction on new clusters
 explorations -> statement       coverage, then reports and sequence_diagram
 """

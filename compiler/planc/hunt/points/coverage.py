@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 
 from planc.hunt.plurals import plural
 from planc_runtime.results.failure_points import Exploration, Point, PointTrial, TrialOutcome
+from planc_vocabulary.disk_outcomes import OUTCOMES, parse_outcome
+from planc_vocabulary.hunt_faults import DISK_ERRORS
 
 FAULT_NAMES = {
     "crash": "crash",
@@ -19,6 +21,8 @@ FAULT_NAMES = {
 HUNT_ENDED = "the hunt ended first"
 NO_FAULT = "it repeats a step that was tried, or the fault model has no fault for it"
 _DECIDED = (TrialOutcome.PASSED, TrialOutcome.FAILED)
+_NO_DIFFERENCE = "it would have made no difference to the steps and unsynced changes that were seen"
+_WIDTH = 100
 _NAMED = 3
 """The number of steps that a statement names for one reason."""
 
@@ -85,14 +89,72 @@ class PointCoverage:
         )
 
     def statement(self) -> str:
+        """Return one short line for the terminal. It names the first gaps, and counts the rest."""
+        line = f"{self.name}: {self.totals()}"
+        gaps = list(dict.fromkeys(self._brief_gaps())) if self.is_traced else []
+        for count in range(len(gaps), 0, -1):
+            more = f" and {len(gaps) - count} more" if gaps[count:] else ""
+            text = f"{line}; not covered: {', '.join(gaps[:count])}"
+            if len(text + more) <= _WIDTH or count == 1:
+                return _shortened(text, _WIDTH - len(more)) + more
+        return _shortened(line, 2 * _WIDTH)
+
+    def full_statement(self) -> str:
         gaps = "; ".join(self.gaps()) if self.is_traced else ""
         return f"{self.name}: {self.totals()}" + (f"; not covered: {gaps}" if gaps else "")
+
+    def _brief_gaps(self) -> Iterator[str]:
+        if (known := self.exploration) is None:
+            return
+        doubtful = (each for each in self.trials if each.outcome is TrialOutcome.INCONCLUSIVE)
+        yield from (f"{FAULT_NAMES[each.kind]} (indeterminate)" for each in doubtful)
+        if self.obstacle != HUNT_ENDED:
+            yield self.obstacle
+        if known.points and not self.has_checks:
+            yield "its effects"
+        if checks := len(known.undecided_checks) + len(self.omitted_checks):
+            yield plural(checks, "check")
+        yield from (*self.doubts, *known.blind_spots)
+        untried = (name for name, why in self.untried_outcomes() if why != _NO_DIFFERENCE)
+        yield from sorted(untried, key=lambda name: name not in FAULT_NAMES.values())
+        if known.background:
+            yield "idle steps"
+
+    def untried_outcomes(self) -> Iterator[tuple[str, str]]:
+        """Yield each thing that a disk can do and that no trial has decided, with the reason."""
+        steps = [each for each in self.points if not each.verb.is_message]
+        if not steps or self.exploration is None:
+            return
+        assignment = self.exploration.assignment
+        allowed = {kind for each in steps for kind in assignment.faults.get(each.node, ())}
+        for kind, outcomes in OUTCOMES.items():
+            trials = [each for each in self.trials if each.kind == kind]
+            decided = [each for each in trials if each.outcome in _DECIDED]
+            if kind not in allowed:
+                why = "the fault model does not have it"
+            elif assignment.is_first_start and kind in DISK_ERRORS:
+                why = "a first start gets no disk errors"
+            elif undecided := [each for each in trials if each.outcome not in _DECIDED]:
+                why = self.why_undecided(undecided[0])
+            elif any(each.outcome is TrialOutcome.FAILED for each in trials):
+                why = "that fault fails already"
+            else:
+                why = _NO_DIFFERENCE
+            if not decided:
+                yield FAULT_NAMES[kind], why
+                continue
+            tried = {e.outcome for each in decided if (e := parse_outcome(kind, each.partial))}
+            yield from (
+                (f'{FAULT_NAMES[kind]} with "{e}"', why) for e in outcomes if e not in tried
+            )
 
     def totals(self) -> str:
         if not self.is_traced:
             return f"not traced: {self.obstacle}"
+        if not self.points and self.exploration and self.exploration.assignment.is_load:
+            return "no points besides those of single operations"
         if not self.points:
-            return "no points, because no write of its own to a file or a connection was seen"
+            return "no points, because no write of its own was seen"
         outcomes = Counter(map(self.outcome_at, range(len(self.points))))
         covered = sum(outcomes[each] for each in _DECIDED)
         trials = plural(len(self.trials), "trial")
@@ -124,6 +186,10 @@ class PointCoverage:
         yield from (f"`{check}` ({why})" for check, why in known.undecided_checks.items())
         yield from (f"`{check}` (it fails without a fault)" for check in self.omitted_checks)
         yield from self.doubts
+        outcomes: dict[str, list[str]] = {}
+        for name, why in self.untried_outcomes():
+            outcomes.setdefault(why, []).append(name)
+        yield from (f"{', '.join(names)} ({why})" for why, names in outcomes.items())
 
     def why_undecided(self, trial: PointTrial) -> str:
         match trial.outcome:
@@ -147,7 +213,9 @@ _RANKS = (
 
 
 def describe_trial(trial: PointTrial, point: Point) -> str:
-    text = f"{FAULT_NAMES[trial.kind]} {trial.moment} {point}"
+    files = f' in "{trial.files}"' if trial.files else ""
+    partial = f' with "{trial.partial}"' if trial.partial else ""
+    text = f"{FAULT_NAMES[trial.kind]}{files}{partial} {trial.moment} {point}"
     more = "more load and " if trial.goes_on else ""
     return f"{text}, then {more}a {FAULT_NAMES[trial.restart]}" if trial.restart else text
 
@@ -155,3 +223,7 @@ def describe_trial(trial: PointTrial, point: Point) -> str:
 def _listed(points: list[Point]) -> str:
     more = f" and {len(points) - _NAMED} more" if len(points) > _NAMED else ""
     return ", ".join(map(str, points[:_NAMED])) + more
+
+
+def _shortened(text: str, width: int) -> str:
+    return text if len(text) <= width else f"{text[: width - 3]}..."

@@ -8,6 +8,7 @@ from pathlib import Path
 from junit_xml import TestCase, TestSuite
 
 from planc.atomic_write import write_atomically
+from planc.hunt.plurals import plural
 from planc.hunt.points.coverage import PointCoverage, describe_trial
 from planc.hunt.points.sequence_diagram import LEGEND, STYLE, html_text, sequence_diagram
 from planc_runtime.results.failure_points import TrialOutcome
@@ -19,17 +20,35 @@ _HEAD = f"""<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Failure points</title>
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <style>:root {{ color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif; }}
-body {{ margin: 2rem; }} figure {{ margin: 0; overflow-x: auto; }}{STYLE}</style>
-<h1>Failure points</h1><p>{LEGEND}</p>"""
+body {{ margin: 2rem; }} figure, pre {{ margin: 0; overflow-x: auto; }}{STYLE}</style>
+"""
 
 
 def write_reports(folder: Path, subjects: Sequence[PointCoverage], *, is_required: bool) -> None:
     """With `is_required`, a subject whose trials are incomplete fails in JUnit."""
     folder.mkdir(parents=True, exist_ok=True)
-    lines = [_HEAD, *(line for each in subjects for line in _section(each)), "</html>\n"]
+    sections = (line for each in subjects for line in _section(each))
+    lines = [_HEAD, *_verdict(subjects), f"<p>{LEGEND}</p>", *sections, "</html>\n"]
     write_atomically(folder / PAGE, "\n".join(lines))
     suite = TestSuite("failure points", [_case(each, is_required) for each in subjects])
     write_atomically(folder / FILE_NAME, junit_document([suite_element(suite)]))
+
+
+def _verdict(subjects: Sequence[PointCoverage]) -> Iterator[str]:
+    failed = [(s, e) for s in subjects for e in s.trials if e.outcome is TrialOutcome.FAILED]
+    decided = sum(each.decided_trials for each in subjects)
+    if failed:
+        verdict = f"{len(failed)} of {plural(decided, 'trial')} failed"
+    elif decided and all(each.is_complete for each in subjects):
+        verdict = f"{plural(decided, 'trial')} passed, and none failed"
+    else:
+        verdict = f"inconclusive, because gaps remain after {plural(decided, 'trial')}"
+    yield f"<h1>Failure points: {verdict}</h1>"
+    yield f"<ul>{''.join(f'<li>{html_text(each.statement())}</li>' for each in subjects)}</ul>"
+    for subject, trial in failed:
+        title = f"{subject.name}: {describe_trial(trial, subject.points[trial.point])}"
+        evidence = "\n".join(map(html_text, trial.evidence))
+        yield f"<h3>{html_text(title)}</h3><p>{html_text(trial.reason)}</p><pre>{evidence}</pre>"
 
 
 def _section(coverage: PointCoverage) -> Iterator[str]:
@@ -38,7 +57,6 @@ def _section(coverage: PointCoverage) -> Iterator[str]:
         yield f"<figure>{sequence_diagram(coverage)}</figure>"
     background = coverage.exploration.background if coverage.exploration else []
     for heading, items, state in (
-        ("Trials that failed", [*_described(coverage, {TrialOutcome.FAILED})], " open"),
         ("Not covered", [*coverage.gaps()], " open"),
         ("Trials without a verdict", [*_described(coverage, _UNDECIDED)], ""),
         ("Steps of the idle cluster", [*map(str, background)], ""),
@@ -54,7 +72,7 @@ def _described(coverage: PointCoverage, outcomes: Collection[TrialOutcome]) -> I
 
 
 def _case(coverage: PointCoverage, is_required: bool) -> TestCase:
-    statement = coverage.statement()
+    statement = coverage.full_statement()
     details = "\n".join(_described(coverage, {TrialOutcome.FAILED, *_UNDECIDED}))
     case = TestCase(coverage.name, classname="failure points", stdout=statement)
     if coverage.count(TrialOutcome.FAILED):

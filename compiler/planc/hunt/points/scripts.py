@@ -1,300 +1,271 @@
-"""The scenarios of the points stage: the loop of trials, and one trial as a plan of its own.
+"""The scenarios of the points stage: the run that traces a subject, and a trial as its own plan.
 
-Both use the declarations of the user's plan, and add workloads that send one kind of operation. A
-single trial must do what `planc_runtime.engine.points.point_probe` does in the loop.
+A trial of an operation or a recovery must do what `planc_runtime.engine.points.point_probe` does in
+the loop.
 """
 
 from __future__ import annotations
 
-import re
+import math
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
-from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
+from planc.hunt.base_scenario import BaseScenario, Load
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.plan_printer import print_plan, repeated_loads
+from planc.hunt.points.cases import FOR, Age, Case, Recipe, fault_text, namings, plain_fault
+from planc.hunt.points.scenario_parts import ScenarioParts
 from planc.hunt.points.subjects import Subject
-from planc.hunt.sent_operations import SentOperation
-from planc.hunt.statement_filter import is_history_check
-from planc.hunt.syntax_node_helpers import CHECKS, name, words_in
-from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import FaultScript, PlanFile, Trial
-from planc.source.load import from_text
 from planc.syntax import nodes as n
-from planc.syntax import parse
-from planc.syntax.traversal import walk
-from planc.vocabulary.faults import FAULTS
 from planc_runtime.results.failure_points import (
-    DOWNTIME,
+    WINDOW,
     Assignment,
     Exploration,
-    Point,
-    PointTrial,
+    Phase,
 )
-from planc_vocabulary.io_steps import Moment
-from planc_vocabulary.operation_verbs import READING_VERBS
 
-_SOME = 3
-"""The operations before the one with the fault, and the reads after it."""
-_FOR = f"for {DOWNTIME * 1000:.0f}ms"
-
-
-@dataclass(frozen=True)
-class Case:
-    """A trial of the loop, with what a plan of its own needs to repeat it."""
-
-    point: Point
-    trial: PointTrial
-    restarts_again: bool = False
-    """Whether more operations and a crash follow. They show damage that only a later restart
-    reveals, such as records behind a torn one."""
+_FIRST_LOAD = 0.5
+"""The seconds of load that write the old data. Its reserved keys are never written again."""
+_AGEING, _AGEING_AT_FULL_SPEED = 4.0, 0.5
+"""The most seconds of load before the trials of a shared cluster, whose checks all read it."""
+_LONGEST_LOAD = 60.0
+_MARGIN = 1.25
+"""The factor by which a step may come later in a trial than in its trace."""
 
 
 class Scripts:
     def __init__(
-        self, subject: Subject, planted_bug: str | None, omitted: Collection[n.Node] = ()
+        self,
+        subject: Subject,
+        planted_bug: str | None,
+        omitted: Collection[n.Node] = (),
+        *,
+        is_flushed: bool = False,
+        restarts: bool = True,
     ) -> None:
-        """`omitted` are the checks that do not hold for such a small load."""
+        """`omitted` are the checks that need another load. See also `Assignment.restarts`."""
         self._subject = subject
         self._planted_bug = planted_bug
-        self._omitted = omitted
-        self._sources = dict(subject.base.sources)
-        self._workloads: dict[str, n.Node] = {}
-        self._warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
-        self._operation = self._workload("one", subject.operation, 1)
+        self._is_flushed = is_flushed
+        self._restarts = restarts
+        self._restarted = subject.restarted if restarts else []
+        self.parts = parts = ScenarioParts(subject, omitted)
         # The warm-up would replace every value from before the fault, and so hide its loss.
-        self._sequel = self._operation if subject.warm_up.verb == "write" else self._warm_up
+        self._sequel = parts.operation if subject.warm_up.verb == "write" else parts.warm_up
 
-    def loop(
-        self, known: Exploration | None, seconds: float, seed: int, *, is_flushed: bool = False
-    ) -> Trial:
+    def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
         """Return the run that traces the subject unless it is known, and continues its trials."""
-        subject, base = self._subject, self._base(())
+        subject, parts = self._subject, self.parts
+        before = (*parts.parse(self._before_loop(is_traced=subject.is_load)), parts.warm_up)
         # The hunt limits the run itself.
-        settings = (*base.settings, *self._parse("timeout 24h"))
+        settings = (*subject.base.settings, *parts.parse(["timeout 24h"]))
+        base = replace(parts.base(before, parts.operation), settings=settings)
         assignment = Assignment(
             loop_line=0,
-            workload=self._operation.workloads[0].id,
+            workload=parts.operation.workloads[0].id,
             sequel=self._sequel.workloads[0].id,
             recovering=subject.recovering,
             is_first_start=subject.is_first_start,
+            is_load=subject.is_load,
             faults={node: list(kinds) for node, kinds in subject.faults},
+            stock=subject.stock,
+            restarts=self._restarts,
             seconds=seconds,
         )
         exploration = known or Exploration(assignment=assignment)
-        trial = replace(
-            self._trial(replace(base, settings=settings), seed),
-            exploration=exploration,
-            is_flushed=is_flushed,
-            must_serve=True,
-        )
+        trial = replace(self._trial(base, seed), exploration=exploration, must_serve=True)
         loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
+        exploration.rounds, exploration.was_hasty = 0, False
         return trial
 
-    def single(
-        self, case: Case, known: Exploration, seed: int, *, is_flushed: bool = False
-    ) -> Trial:
+    def baseline(self, known: Exploration, seed: int) -> Trial:
+        """Return what a loop did before its first trial as a plan, whose faults are restarts."""
+        parts, node = self.parts, self._subject.recovering
+        after = [*self._restart(node)] if node else []
+        earlier = [parts.run(parts.warm_up), parts.run(parts.operation), *after]
+        before = [*self._before_loop(), *earlier * (known.rounds - 1), parts.run(parts.warm_up)]
+        script = FaultScript(before_load=parts.parse(before), after_load=parts.parse(after))
+        kinds = [(self._subject.restart_of(each), each) for each in self._restarted]
+        faults = [(kind, node, f"{plain_fault(kind, node)} {FOR}") for kind, node in kinds]
+        return self._scripted(script, parts.operation, faults, known, seed)
+
+    def single(self, recipe: Recipe, known: Exploration, seed: int) -> Trial:
         """Return a trial as a plan. Its alternatives name the same place in less specific ways."""
-        trials = (self._single(each, known, seed) for each in _namings(case, known.points))
-        first, *others = (replace(each, is_flushed=is_flushed) for each in trials)
+        recipes = (replace(recipe, case=each) for each in namings(recipe.case, known.points))
+        first, *others = (self._single(each, known, seed) for each in recipes)
         return replace(first, alternatives=tuple(others))
 
-    def _single(self, case: Case, known: Exploration, seed: int) -> Trial:
-        kind, node = case.trial.kind, case.trial.target
-        [fault] = self._parse(_fault_text(case))
-        bound = f"within {self._subject.model_of(node).recovery_seconds:g}s"
-        ready = f"eventually {bound} ready({node})"
-        restart = f"together {{\n{_fault_text(case)}\nstart {node}\n}}"
-        at_start = self._parse(f"{restart}\n{ready}") if self._subject.is_first_start else ()
-        after = [*self._parse(f"crash {node}\n{restart}")] if self._subject.recovering else []
-        during = () if at_start or after else (fault,)
-        if case.trial.restart:
-            more = f"run {self._sequel.workloads[0].id}\n" if case.trial.goes_on else ""
-            after += self._parse(more + _restart_text(case.trial.restart, node))
-        elif case.restarts_again:
-            wait = "" if at_start else f"wait until ready({node}) {bound}\n"
-            more = f"run {self._warm_up.workloads[0].id}\n"
-            after += self._parse(wait + more + _restart_text("crash", node))
-        if (after or kind != "cut") and not self._plan_waits_for(node):
-            after += self._parse(ready)
-        # The operations before must have made their last steps, or one of those would trigger it.
-        settle = 100 + round(known.settled_after * 10) * 100
-        base = self._base(self._parse(f"wait {settle}ms"))
-        is_claimed = kind in self._subject.model_of(node).tolerated.kinds
+    def _single(self, recipe: Recipe, known: Exploration, seed: int) -> Trial:
+        case, parts = recipe.case, self.parts
+        node, is_first = case.trial.target, self._subject.is_first_start
+        during, after = self._fault(case)
+        at_start = [_start_under(case), self._ready(node)] if is_first else []
+        if recipe.restarts_again and case.trial.kind != "cut" and self._restarts:
+            after += self._second_restart(case)
+        if case.trial.kind != "cut" and not (parts.waits_for(node) or (is_first and not after)):
+            after.append(self._ready(node))
+        lines = (at_start, during, after, self._before(recipe, known))
+        cases = (case, *recipe.earlier)
+        faults = [(each.trial.kind, each.trial.target, fault_text(each)) for each in cases]
+        script = FaultScript(*map(parts.parse, lines))
+        return self._scripted(script, self._load_of(case), faults, known, seed)
+
+    def _scripted(
+        self,
+        script: FaultScript,
+        load: Load,
+        faults: Sequence[tuple[str, str, str]],
+        known: Exploration,
+        seed: int,
+    ) -> Trial:
+        """`faults` are the kind, the node and the text of each fault that is to blame."""
+        loads = (e for e in script.before_load if isinstance(e, n.Run | n.RepeatTimes))
+        control = self.parts.parse(map(self.parts.without_faults, loads))
+        schedule = tuple(ScheduledFault(0, 0, self.parts.parse([text])) for _, _, text in faults)
+        model_of = self._subject.model_of
+        unclaimed = (kind for kind, node, _ in faults if kind not in model_of(node).tolerated.kinds)
         return replace(
-            self._trial(base, seed),
-            schedule=(ScheduledFault(0, 0, (fault,)),),
-            script=FaultScript(at_start, during, tuple(after)),
-            extra_kind="" if is_claimed else kind,
+            self._trial(self.parts.base((), load, script), seed),
+            schedule=schedule,
+            load_duration=None if load.seconds is None else round(load.seconds * 1000),
+            script=script._replace(control=control),
+            extra_kind=next(unclaimed, ""),
             must_serve=known.is_all_working,
         )
 
     def _trial(self, base: BaseScenario, seed: int) -> Trial:
-        original = self._subject.base
-        checks = (*original.invariants, *original.target_load.invariants)
-        invariants = tuple(each for each in checks if self._applies(each))
-        base = replace(base, sources=dict(self._sources))
-        return Trial(base, (), None, seed, invariants, self._planted_bug)
+        invariants, bug = self.parts.invariants, self._planted_bug
+        return Trial(base, (), None, seed, invariants, bug, is_flushed=self._is_flushed)
 
-    # --- the scenario around the fault ------------------------------------------------------------
+    # --- before the fault -------------------------------------------------------------------------
 
-    def _base(self, pause: Sequence[n.Node]) -> BaseScenario:
-        base = self._subject.base
-        checks = [*self._checks()]
-        waits = [each for each in checks if _is_readiness(each)]
-        rest = [each for each in checks if not _is_readiness(each)]
-        follow_up = [*self._follow_up()] if any(map(is_history_check, walk(tuple(rest)))) else []
-        setup = (*base.steps[: base.target_index], *self._other_operations(checks))
-        before = (*setup, self._warm_up, *pause)
-        uses = [LibraryUse(base.plan, None, frozenset(), is_required=True), *base.uses]
-        return replace(
-            base,
-            uses=tuple(uses),
-            declarations=tuple(self._workloads.values()),
-            steps=(*before, self._operation, *waits, *follow_up, *rest),
-            target_index=len(before),
-            own_schedule=(),
-            upgrades=None,
-            variants=(),
-            planned_workloads=(),
-        )
+    def _before_loop(self, *, is_traced: bool = False) -> Iterator[str]:
+        if not self._subject.is_load:
+            yield from self._ageing(self.age)
+            return
+        for phase, lines in self._phases():
+            yield from [f'mark "{phase}"'] * is_traced
+            yield from lines
 
-    def _checks(self) -> Iterator[n.Node]:
-        base = self._subject.base
-        for step in base.steps[base.target_index + 1 :]:
-            if not isinstance(step, Load) and self._applies(step):
-                adapted = self._for_any_workload(step)
-                yield from (adapted,) if self._applies(adapted) else ()
+    def _phases(self) -> Iterator[tuple[str, Sequence[str]]]:
+        parts, window = self.parts, [f"wait {WINDOW}s"]
+        first, *restarts = self._old_data()
+        yield Phase.FIRST_LOAD, [first]
+        yield Phase.RECOVERY, restarts
+        yield Phase.LOAD, [parts.run(parts.load(_LONGEST_LOAD))]
+        yield Phase.AFTER_LOAD, window
+        yield Phase.IDLE, window
+        yield Phase.UNTRACED, [parts.run(parts.warm_up), "wait 200ms"]
+        yield from [(Phase.OPERATIONS, [*map(parts.run, parts.single_writes()), "wait 200ms"])] * 2
+        for node in self._restarted:
+            yield Phase.UNTRACED, self._before_stop()
+            yield f"{Phase.STOP}: {node}", [f"stop {node}"]
+            yield f"{Phase.START}: {node}", [f"start {node}", self._ready(node)]
+        yield Phase.UNTRACED, ()
 
-    def _applies(self, step: n.Node) -> bool:
-        """A measure depends on the load, and an action such as an upgrade cannot be repeated."""
-        return not any(
-            isinstance(e, n.Measure | n.Fault) or e in self._omitted or self._is_of_other_data(e)
-            for e in walk(step)
-        )
+    def _before_stop(self) -> list[str]:
+        """The stop gets something to flush, but none of the steps of those operations."""
+        return [self.parts.run(self.parts.warm_up), "wait 100ms"]
 
-    def _is_of_other_data(self, part: n.Node) -> bool:
-        if not isinstance(part, n.ExpectHistory) or part.workload is None:
-            return False
-        named = (e for e in self._subject.base.operations if e.workload == part.workload.id)
-        return not any(map(self._shares_data, named))
-
-    def _shares_data(self, operation: SentOperation) -> bool:
-        return operation.key_name in (
-            self._subject.operation.key_name,
-            self._subject.warm_up.key_name,
-        )
-
-    def _for_any_workload(self, step: n.Node) -> n.Node:
-        """Remove `of WORKLOAD` from a check, because other workloads send the operations here.
-
-        The history of a workload with keys includes those others by itself.
-        """
-        printer = SyntaxPrinter(self._sources)
-        text = original = printer.text(step)
-        for part in walk(step):
-            is_keyless = isinstance(part, n.ExpectHistory) and not self._subject.operation.uses_keys
-            workload = getattr(part, "workload", None)
-            if workload and (is_keyless or isinstance(part, n.OperationSelection)):
-                text = re.sub(rf"\s+of\s+{re.escape(workload.id)}\b", "", text)
-        return step if text == original else self._parse(text)[0]
-
-    def _other_operations(self, checks: Sequence[n.Node]) -> Iterator[Load]:
-        """Yield the loads of the other operations that the checks are about."""
-        subject = self._subject
-        named = {e.operation.id for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)}
-        for each in subject.base.operations:
-            if each.name in named - {subject.operation.name, subject.warm_up.name}:
-                yield self._workload("some", each, _SOME)
+    def _old_data(self) -> Iterator[str]:
+        yield self.parts.run(self.parts.load(_FIRST_LOAD))
+        for node in self._restarted:
+            yield from self._restart(node)
 
     @property
-    def has_checks(self) -> bool:
-        steps = (*self._checks(), *self._subject.base.invariants)
-        return any(isinstance(each, CHECKS) and not _is_readiness(each) for each in walk(steps))
+    def age(self) -> Age:
+        """That of the cluster in each trial. A trial of the whole load brings its own load."""
+        if self._subject.is_first_start:
+            return Age.NEW
+        return Age.RESTARTED if self._subject.is_load else Age.LOADED
 
-    def _follow_up(self) -> Iterator[Step]:
-        """Yield the loads from which a check of the history can tell what the fault has done."""
-        subject = self._subject
-        for each in subject.base.operations:
-            if each.verb in READING_VERBS and each.verb != "watch" and self._shares_data(each):
-                yield self._workload("some", each, _SOME)
-        # Another write would replace the value that may have been lost.
-        if subject.warm_up.verb not in ("write", *READING_VERBS):
-            yield replace(self._warm_up)
+    def _ageing(self, age: Age) -> Iterator[str]:
+        if age >= Age.RESTARTED:
+            yield from self._old_data()
+        if age is Age.LOADED:
+            limit = _AGEING if self._subject.base.is_rate_limited else _AGEING_AT_FULL_SPEED
+            yield self.parts.run(self.parts.load(limit))
 
-    def _plan_waits_for(self, node: str) -> bool:
-        names = {node, self._subject.model_of(node).cluster}
-        return any(_is_readiness(each) and names & words_in(each) for each in self._checks())
+    def _before(self, recipe: Recipe, known: Exploration) -> Iterator[str]:
+        parts = self.parts
+        if phase := recipe.case.point.phase:
+            yield from self._old_data() if recipe.age and phase is not Phase.FIRST_LOAD else ()
+            return
+        yield from self._ageing(recipe.age)
+        some, one = parts.run(parts.warm_up), parts.run(parts.operation)
+        if recipe.rounds:
+            yield f"repeat {recipe.rounds} times {{\n{some}\n{one}\n}}"
+        # The operations before must have made their last steps, or one of those would trigger it.
+        settle = f"wait {100 + round(known.settled_after * 10) * 100}ms"
+        for case in recipe.earlier:
+            during, after = self._fault(case)
+            yield from (some, settle, *([f"{one} {{", *during, "}"] if during else [one]))
+            yield from (*after, self._ready(case.trial.target))
+        yield from (some, settle)
 
-    def _workload(
-        self, prefix: str, operation: SentOperation, count: int, *, is_large: bool = False
-    ) -> Load:
-        base = self._subject.base
-        is_shared = sum(each.name == operation.name for each in base.operations) > 1
-        label = f"{operation.name}_of_{operation.workload}" if is_shared else operation.name
-        identifier = re.sub(r"\W", "_", f"{prefix}_{label}")
-        while identifier in base.declared_names:
-            identifier += "_"
-        lines = operation.large_settings if is_large else operation.settings
-        body = "\n  ".join([*lines, f"mix {operation.name} 100%", f"operations {count}"])
-        text = f"workload {identifier} on {operation.cluster} {{\n  {body}\n}}"
-        self._workloads.setdefault(identifier, self._file(text).declarations[0])
-        return Load((name(identifier),), None, None, ())
+    # --- the fault, and what brings its damage to light -------------------------------------------
 
-    def _parse(self, statements: str) -> tuple[n.Node, ...]:
-        indented = "".join(f"  {line}\n" for line in statements.splitlines())
-        [scenario] = self._file(f'scenario "s" {{\n{indented}}}').declarations
-        assert isinstance(scenario, n.Scenario)
-        return scenario.body
+    def _load_of(self, case: Case) -> Load:
+        point = case.point
+        if point.phase is None:
+            return self.parts.operation
+        load = self.parts.load(_LONGEST_LOAD)
+        if load.seconds is None or point.phase not in (Phase.FIRST_LOAD, Phase.LOAD):
+            return load
+        seconds = math.ceil(2 * (point.seconds * _MARGIN + _FIRST_LOAD)) / 2
+        return replace(load, seconds=seconds * max(1, case.trial.attempts))
 
-    def _file(self, declarations: str) -> n.File:
-        path, text = f"<generated {len(self._sources)}>", f'plan "p"\n{declarations}\n'
-        self._sources[path] = text
-        tree, problems = parse(from_text(text, path))
-        assert not problems, (text, problems)
-        return tree
+    def _fault(self, case: Case) -> tuple[list[str], list[str]]:
+        """Return the statements in the block of the load, and those after it."""
+        subject, trial, node = self._subject, case.trial, case.trial.target
+        phase, during, after = case.point.phase, list[str](), list[str]()
+        if subject.recovering:
+            after = [plain_fault(subject.restart_of(node), node), _start_under(case)]
+        elif phase is Phase.START:
+            after = [*self._before_stop(), f"stop {node}", _start_under(case)]
+        elif phase is Phase.STOP:
+            cut = [plain_fault(trial.restart, node)] if trial.restart == "lose_unsynced" else []
+            return [], [*self._before_stop(), fault_text(case), f"stop {node}", *cut, "heal all"]
+        elif phase is Phase.AFTER_LOAD:
+            after = [f"over {2 * WINDOW}s {{\n{fault_text(case)}\n}}"]
+        elif not subject.is_first_start:
+            during = [fault_text(case)]
+        if trial.restart:
+            if subject.recovering or phase is Phase.START:
+                after.append(f"wait until ready({node}) or not {node}.running {self._bound(node)}")
+            after += [self.parts.run(self._sequel)] * trial.goes_on
+            after.append(_restart_even_if_down(trial.restart, node))
+        return during, after
+
+    def _second_restart(self, case: Case) -> Iterator[str]:
+        parts, node = self.parts, case.trial.target
+        if not self._subject.is_first_start:
+            yield self._ready(node)
+            # So early, there may be no acknowledged write for a check to examine.
+            if case.point.phase is not Phase.FIRST_LOAD:
+                yield from parts.before_overwriting()
+            yield parts.run(self._sequel)
+        yield f"{plain_fault(self._subject.restart_of(node), node)} {FOR}"
+
+    def _restart(self, node: str) -> Iterator[str]:
+        yield f"{plain_fault(self._subject.restart_of(node), node)} {FOR}"
+        yield self._ready(node)
+
+    def _ready(self, node: str) -> str:
+        return f"eventually {self._bound(node)} ready({node})"
+
+    def _bound(self, node: str) -> str:
+        return f"within {self._subject.model_of(node).recovery_seconds:g}s"
 
 
-def _is_readiness(step: n.Node) -> bool:
-    match step:
-        case n.Eventually(condition=n.Call(function=n.Name(id="ready"))):
-            return True
-    return False
+def _start_under(case: Case) -> str:
+    return f"together {{\n{fault_text(case)}\nstart {case.trial.target}\n}}"
 
 
-def _restart_text(kind: str, node: str) -> str:
+def _restart_even_if_down(kind: str, node: str) -> str:
     """A node may have exited because of a disk error."""
-    fault = FAULTS[kind].render(lambda slot: node if slot == "nodes" else "")
+    fault = plain_fault(kind, node)
     if_down = f"{fault}\n" if kind == "lose_unsynced" else ""
-    return f"when {node}.running {{\n{fault} {_FOR}\n}} else {{\n{if_down}start {node}\n}}"
-
-
-def _fault_text(case: Case) -> str:
-    point, trial = case.point, case.trial
-    words = [
-        FAULTS[trial.kind].render(lambda slot: trial.target if slot == "nodes" else ""),
-        f"{trial.moment} {'it' if point.node == trial.target else point.node} {point.verb}",
-        f'"{point.label}"',
-        f"to {point.peer.removeprefix('mock-')}" if point.peer else "",
-        f"occurrence {point.occurrence}" if point.occurrence > 1 else "",
-        _FOR if FAULTS[trial.kind].lasts else "",
-    ]
-    return " ".join(filter(None, words))
-
-
-def _namings(case: Case, points: Sequence[Point]) -> Iterator[Case]:
-    """Yield the case, and then other triggers for its place. A fix often renames or removes a step,
-    and a regression test must still reach its fault.
-    """
-    yield case
-    point, trial = case.point, case.trial
-    yield replace(case, point=_any_label(point))
-    earlier = [each for each in points[: trial.point] if each.node == point.node]
-    if earlier and trial.kind in ("crash", "lose_unsynced") and trial.moment is Moment.BEFORE:
-        after = trial.model_copy(update={"moment": Moment.AFTER})
-        yield replace(case, point=_any_label(earlier[-1]), trial=after)
-
-
-def _any_label(point: Point) -> Point:
-    return point.model_copy(update={"label": "*", "occurrence": point.verb_occurrence})
+    return f"when {node}.running {{\n{fault} {FOR}\n}} else {{\n{if_down}start {node}\n}}"

@@ -1,53 +1,60 @@
 """Driver of the points stage, which gives each subject clusters until all its trials have run.
 
 A trial's cluster has survived the trials before it, so a failure there may not be that trial's own.
-It counts only after the trial has failed again as a plan of its own, on a new cluster.
+It is therefore repeated on new clusters, with as few of those trials as it needs.
 """
 
 from __future__ import annotations
 
+import shutil
+import tempfile
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
 from random import Random
 
+from planc.hunt.points.cases import Case, Recipe
 from planc.hunt.points.coverage import HUNT_ENDED, PointCoverage, describe_trial
-from planc.hunt.points.scripts import Case, Scripts
+from planc.hunt.points.job import Job
+from planc.hunt.points.outcomes import (
+    ATTEMPTS,
+    describe,
+    first_line,
+    record_failure,
+    record_miss,
+    repeat_patiently,
+    why_no_pass,
+)
+from planc.hunt.points.reproduction import Reproduced, Reproduction, lacks_load, whole_batch
+from planc.hunt.points.scripts import Scripts
 from planc.hunt.points.subjects import Subject
 from planc.hunt.trial import Trial
 from planc.hunt.trial_generator import SEED_RANGE
 from planc.hunt.trial_result import UNFINISHED, TrialResult
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.syntax import nodes as n
-from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
-from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_runtime.results.failure_points import (
+    Exploration,
+    PointTrial,
+    TrialOutcome,
+)
+from planc_runtime.results.partial_cuts import add_partial_cuts
 from planc_vocabulary.result_kinds import ResultKind
 
-_MAX_FAILURES = 3
-"""The failures of one kind of fault on one node after which the rest of its trials are skipped."""
 _LONGEST_RUN = 120.0
 """The seconds after which a run starts no more trials, so that it does not appear to hang."""
 _SHORTEST_RUN = 20.0
 """A cluster takes too long to start for a smaller share of the time to be worth it."""
+_LOOP_COST, _FIRST_START_COST = 4, 2
+"""What a turn counts for, in trials of the whole load. Seconds would vary with the host."""
 
 Failure = tuple[Trial, TrialResult]
 
 
-@dataclass(eq=False)
-class Job:
-    subject: Subject
-    coverage: PointCoverage
-    random: Random
-    omitted: list[n.Node] = field(default_factory=list)
-    has_needed_patience: bool = False
-    is_flushed: bool = False
-    """Set when a file that start-up leaves unsynced has failed a power cut. It would fail all."""
-    losing_nodes: set[str] = field(default_factory=set)
-    """The nodes that have failed a power cut for another reason."""
-
-
 class PointsStage:
-    """A queue of subjects. Operations precede starts, and otherwise they take turns."""
+    """A queue of subjects. They take turns, but stock servers wait for all others."""
 
     def __init__(
         self,
@@ -85,7 +92,7 @@ class PointsStage:
     def take(self, is_due: Callable[[Subject], bool]) -> Job | None:
         with self._lock:
             due = (each for each in self._waiting if is_due(each.subject))
-            job = min(due, key=lambda each: each.subject.is_start, default=None)
+            job = min(due, key=lambda each: (each.is_stock, each.spent), default=None)
             if job is not None:
                 self._waiting.remove(job)
                 self._active.append(job)
@@ -93,115 +100,179 @@ class PointsStage:
 
     def explore(self, job: Job, seconds: float) -> Failure | None:
         """Give a subject one cluster. `seconds` remain for the whole stage."""
-        rivals = sum(each.subject.is_start == job.subject.is_start for each in self._waiting[:])
-        share = max(seconds / (rivals + 1), min(seconds, _SHORTEST_RUN))
-        needs_cluster, failure = False, None
         try:
-            needs_cluster, failure = self._explore(job, min(share, _LONGEST_RUN))
+            if not job.needs_loop:
+                return self._try_alone(job)
+            rivals = sum(each.is_stock <= job.is_stock for each in self._waiting[:])
+            share = max(seconds / (rivals + 1), min(seconds, _SHORTEST_RUN))
+            return self._loop(job, min(share, _LONGEST_RUN))
+        except BaseException:
+            job.is_blocked = True
+            raise
         finally:
             with self._lock:
                 self._active.remove(job)
-                self._waiting += [job] if needs_cluster else []
-        return failure
+                self._requeue(job)
 
-    def _explore(self, job: Job, seconds: float) -> tuple[bool, Failure | None]:
-        coverage, scripts = job.coverage, Scripts(job.subject, self._planted_bug, job.omitted)
-        coverage.has_checks = scripts.has_checks
-        if job.subject.is_first_start and coverage.exploration and coverage.is_traced:
-            return self._try_alone(job, scripts, coverage.exploration)
-        loop = scripts.loop(coverage.exploration, seconds, _seed(job), is_flushed=job.is_flushed)
-        result = self._run(loop)
+    def _requeue(self, job: Job) -> None:
+        self._waiting = [each for each in self._waiting if each is not job] + [job] * job.has_work
+
+    def _scripts(self, job: Job) -> Scripts:
+        subject, bug = job.subject, self._planted_bug
+        return Scripts(subject, bug, job.omitted, is_flushed=job.is_flushed, restarts=job.restarts)
+
+    # --- trials that share a cluster --------------------------------------------------------------
+
+    def _loop(self, job: Job, seconds: float) -> Failure | None:
+        coverage, scripts = job.coverage, self._scripts(job)
+        coverage.has_checks = scripts.parts.has_checks
+        job.seed, job.spent = _seed(job), job.spent + (1 if job.subject.is_load else _LOOP_COST)
+        result = self._run(scripts.loop(coverage.exploration, seconds, job.seed))
         known = coverage.exploration = result.exploration or coverage.exploration
         if result.verdict in UNFINISHED or result.is_aborted:
-            return False, None
-        if known is None or result.exploration is None:
-            coverage.obstacle = _first_line(result.reason)
-            return False, None
-        if known.is_verified and not result.violations:
-            coverage.doubts |= dict.fromkeys(map(_first_line, result.doubts))
-            return bool(known.untried), None
-        if not known.batch:
-            return self._omit_failed_check(job, result), None
-        failure = self._confirm(job, scripts, known, result)
-        return bool(known.untried), failure
+            job.is_blocked = True
+        elif known is None or result.exploration is None:
+            job.block(first_line(result.reason))
+        elif known.is_verified and not result.violations:
+            coverage.doubts |= dict.fromkeys(map(first_line, result.doubts))
+        else:
+            examine = self._confirm if known.batch else self._examine_baseline
+            with _with_kept_folder(result) as kept:
+                return examine(job, scripts, known, kept)
+        return None
 
-    def _try_alone(
-        self, job: Job, scripts: Scripts, known: Exploration
-    ) -> tuple[bool, Failure | None]:
-        """Run the next trial as a plan of its own, because a cluster has only one first start."""
-        attempt, failure = known.untried[0], None
-        case = Case(known.points[attempt.point], attempt, restarts_again=True)
-        trial = scripts.single(case, known, _seed(job))
-        assert trial.script is not None
-        result = self._run(trial)
-        if result.violations and not result.has_missed_fault:
-            plain = self._run(replace(trial, script=trial.script._replace(at_start=())))
-            # An operation that never works must not be blamed on the start.
-            is_unproven = result.violations[0].kind is ResultKind.NOT_SERVING and plain.doubts
-            if plain.violations or is_unproven:
-                job.coverage.obstacle = f"after a plain crash, {_describe(plain)}"
-                return False, None
-            if (repeated := self._run(trial)).violations:
-                _record_failure(attempt, known, repeated)
-                failure = trial, repeated
-        if result.verdict in UNFINISHED:
-            return False, None
-        if result.has_missed_fault:
-            for each in (each for each in known.untried if each.point == attempt.point):
-                each.outcome = TrialOutcome.NOT_REACHED
-        elif result.verdict in ("passed", "inconclusive") and not result.doubts:
-            # A power cut before the first write has no effect, but is still a crash.
-            attempt.outcome = TrialOutcome.PASSED
-        elif failure is None:
-            attempt.outcome, attempt.reason = TrialOutcome.INCONCLUSIVE, _describe(result)
-            self._unresolved.add("unconfirmed", trial, attempt.reason, result.folder)
-        return bool(known.untried), failure
-
-    def _omit_failed_check(self, job: Job, result: TrialResult) -> bool:
-        """Continue without a check that needs the plan's own load. Return whether there is one."""
-        failed = next(iter(result.violations), None)
-        if (
-            failed
-            and failed.check
-            and failed.check not in job.omitted
-            and not job.subject.recovering
-        ):
-            job.omitted.append(failed.check)
-            job.coverage.omitted_checks.append(failed.text)
-            return True
-        cause = "after a plain crash, " if job.subject.recovering else "without a fault, "
-        job.coverage.obstacle = (cause if failed else "") + _describe(result)
-        return False
+    def _examine_baseline(
+        self, job: Job, scripts: Scripts, known: Exploration, result: TrialResult
+    ) -> Failure | None:
+        """Handle a run that failed before its first trial, because of a restart or of its load."""
+        if not result.violations:
+            job.block(describe(result))
+            return None
+        failed, trial = result.violations[0], scripts.baseline(known, job.seed)
+        if trial.schedule and not job.subject.is_first_start:
+            control = self._run(replace(trial, schedule=()))
+            if not any(each.key == failed.key for each in control.violations):
+                repeated = self._run(trial)
+                if repeated.violations or not known.was_hasty:
+                    job.restarts = False
+                    reason = f"after a plain restart, {describe(result)}"
+                    job.coverage.doubts[f"old data ({reason})"] = None
+                    if job.subject.recovering:
+                        job.block(reason)
+                    if repeated.violations:
+                        return trial, repeated
+                    return self._unrepeated(trial, result, reason)
+        if not job.omit_failed_check(result):
+            job.block(f"without a fault, {describe(result)}")
+        self._unresolved.add("excluded", trial, describe(result), result.folder)
+        return None
 
     def _confirm(
         self, job: Job, scripts: Scripts, known: Exploration, result: TrialResult
     ) -> Failure | None:
-        """Find the trial that has caused a failure, and record the outcomes."""
-        batch = [known.trials[index] for index in known.batch]
-        last, trials = batch[-1], list[Trial]()
+        """Find the trials that have caused a failure, and record the outcomes."""
+        trials = [known.trials[index] for index in known.batch]
+        batch, last = [Case(known.points[each.point], each) for each in trials], trials[-1]
         last.outcome = TrialOutcome.INCONCLUSIVE
-        why = "but not on a new cluster"
-        for case in _suspects(batch, known):
-            trials.append(scripts.single(case, known, _seed(job), is_flushed=job.is_flushed))
-            repeated = self._run(trials[-1])
-            if repeated.violations and not repeated.has_missed_fault:
-                last.outcome = TrialOutcome.NOT_TRIED
-                _record_failure(case.trial, known, repeated)
-                if case.trial.kind == "lose_unsynced":
-                    self._examine_power_cut(job, case.trial.target, trials[-1], known)
-                return trials[-1], repeated
-            if repeated.verdict in UNFINISHED:
-                why = f"and {HUNT_ENDED}"
-                break
-        else:
-            if not last.is_patient:
-                _repeat_patiently([*batch, *(known.untried if job.has_needed_patience else ())])
-                job.has_needed_patience = True
-                return None
-        last.reason = f"{_describe(result)} once, {why}"
-        reason = f"{describe_trial(last, known.points[last.point])}: {last.reason}"
-        self._unresolved.add("unconfirmed", trials[0], reason)
+        search = Reproduction(lambda each: scripts.single(each, known, job.seed), self._run)
+        if found := search.find(batch, known.rounds):
+            last.outcome = TrialOutcome.NOT_TRIED
+            return self._accept(job, known, found)
+        why = f"and {HUNT_ENDED}" if search.is_cut_short else "but not on a new cluster"
+        whole = scripts.single(whole_batch(batch, known.rounds), known, job.seed)
+        last.reason = f"{describe(result)} once, {why}"
+        reason = f"{describe_trial(last, batch[-1].point)}: {last.reason}"
+        if result.violations and not known.was_hasty:
+            record_failure(last, known, result, last.reason)
+            return self._unrepeated(whole, result, reason)
+        self._unresolved.add("unconfirmed", whole, reason, result.folder)
+        if not (last.is_patient or search.is_cut_short):
+            repeat_patiently([*trials, *(known.untried if job.has_needed_patience else ())])
+            job.has_needed_patience = True
         return None
+
+    def _unrepeated(self, trial: Trial, result: TrialResult, reason: str) -> Failure:
+        """Hand on a violation that only the shared cluster has shown, and keep its logs."""
+        kept = self._unresolved.add("unconfirmed", trial, reason, result.folder)
+        return trial, replace(result, exploration=None, folder=None, kept=kept)
+
+    # --- trials with a cluster of their own -------------------------------------------------------
+
+    def _try_alone(self, job: Job) -> Failure | None:
+        """Run the next trial as a plan. Meanwhile, other workers can take those after it."""
+        with self._lock:
+            if (attempt := next(iter(job.unclaimed), None)) is None:
+                return None
+            job.running.append(attempt)
+            job.spent += _FIRST_START_COST if job.subject.is_first_start else 1
+            self._requeue(job)
+        try:
+            return self._try(job, attempt)
+        finally:
+            with self._lock:
+                job.running = [each for each in job.running if each is not attempt]
+
+    def _try(self, job: Job, attempt: PointTrial) -> Failure | None:
+        known, scripts = job.coverage.exploration, self._scripts(job)
+        assert known is not None
+        attempt.attempts += 1
+        recipe = Recipe(
+            Case(known.points[attempt.point], attempt), scripts.age, restarts_again=True
+        )
+        result = self._run(trial := scripts.single(recipe, known, job.seed))
+        if result.violations:
+            kept = self._unresolved.add("failed", trial, describe(result), result.folder)
+            seen = Reproduced(recipe, trial, replace(result, folder=None, kept=kept))
+            return self._examine_alone(job, scripts, known, seen)
+        if result.verdict in UNFINISHED or result.is_aborted:
+            job.is_blocked = True
+        elif result.has_missed_fault:
+            record_miss(attempt, known)
+        elif doubt := why_no_pass(result, known):
+            attempt.outcome, attempt.reason = TrialOutcome.INCONCLUSIVE, doubt
+            self._unresolved.add("unconfirmed", trial, doubt, result.folder)
+        else:
+            attempt.outcome = TrialOutcome.PASSED
+            changes = [each for fault in result.faults for each in fault.rolled_back]
+            add_partial_cuts(known, attempt, changes, job.seed)
+        return None
+
+    def _examine_alone(
+        self, job: Job, scripts: Scripts, known: Exploration, seen: Reproduced
+    ) -> Failure | None:
+        recipe, trial, result = seen
+        if lacks_load(trial, result, self._run):
+            if not job.omit_failed_check(result) and recipe.case.trial.attempts > ATTEMPTS:
+                job.block(f"without a fault, {describe(result)}")
+            return None
+        if job.subject.is_first_start and self._fails_after_any_start(job, trial, result):
+            return None
+        if result.has_missed_fault:
+            reason = f"{describe(result)}, although a fault of the trial was not injected"
+            record_failure(recipe.case.trial, known, result, reason)
+            return trial, result
+        search = Reproduction(lambda each: scripts.single(each, known, job.seed), self._run)
+        return self._accept(job, known, search.simplify(seen))
+
+    def _fails_after_any_start(self, job: Job, trial: Trial, result: TrialResult) -> bool:
+        """The recovery's subject reports a failure that needs no fault in the first start."""
+        assert trial.script is not None
+        plain = self._run(replace(trial, script=trial.script._replace(at_start=())))
+        # An operation that never works must not be blamed on the start.
+        is_unproven = result.violations[0].kind is ResultKind.NOT_SERVING and bool(plain.doubts)
+        if fails := bool(plain.violations) or is_unproven:
+            job.block(f"after a plain restart, {describe(plain)}")
+        return fails
+
+    # --- failures ---------------------------------------------------------------------------------
+
+    def _accept(self, job: Job, known: Exploration, found: Reproduced) -> Failure:
+        failed = found.recipe.case.trial
+        record_failure(failed, known, found.result, describe(found.result))
+        if failed.kind == "lose_unsynced" and not (failed.partial or job.subject.is_first_start):
+            self._examine_power_cut(job, failed.target, found.trial, known)
+        # Later runs have replaced its folder.
+        return found.trial, replace(found.result, folder=None)
 
     def _examine_power_cut(self, job: Job, node: str, failed: Trial, known: Exploration) -> None:
         """Keep the cause of a failed power cut from failing the node's later trials too."""
@@ -213,42 +284,16 @@ class PointsStage:
         job.losing_nodes.add(node)
         for each in known.untried:
             if (each.target, each.restart) == (node, "lose_unsynced"):
-                each.restart = "crash"
+                each.restart = job.subject.restart_of(node)
 
 
-def _suspects(batch: Sequence[PointTrial], known: Exploration) -> Iterator[Case]:
-    """Yield the cases that may explain a failure in the last trial, the most likely first."""
-    *earlier, last = (Case(known.points[each.point], each) for each in batch)
-    yield last
-    # A plan cannot tell a marked step from the poll before it. Otherwise only the seed differs.
-    later = {"occurrence": last.point.occurrence + last.point.is_marked}
-    yield replace(last, point=last.point.model_copy(update=later))
-    for case in (*earlier[-1:], last):
-        if case is not last or case.trial.kind not in (*DISK_ERRORS, "cut"):
-            yield replace(case, restarts_again=case.trial.kind != "cut")
-
-
-def _repeat_patiently(trials: Sequence[PointTrial]) -> None:
-    """A trial that ended early may have caused a later violation, such as a second delivery."""
-    for each in trials:
-        each.outcome, each.attempts, each.is_patient = TrialOutcome.NOT_TRIED, 0, True
-
-
-def _record_failure(failed: PointTrial, known: Exploration, result: TrialResult) -> None:
-    """Each failure costs two clusters, so also skip the trials that could add little to it."""
-    failed.outcome, failed.reason = TrialOutcome.FAILED, _describe(result)
-    alike = [e for e in known.trials if (e.kind, e.target) == (failed.kind, failed.target)]
-    is_enough = sum(each.outcome is TrialOutcome.FAILED for each in alike) >= _MAX_FAILURES
-    for each in known.untried:
-        is_same_place = (each.point, each.moment) == (failed.point, failed.moment)
-        if is_same_place and (failed.kind, each.kind) == ("crash", "lose_unsynced"):
-            each.outcome, each.reason = TrialOutcome.SKIPPED, "a crash fails there already"
-        elif is_enough and any(each is other for other in alike):
-            each.outcome = TrialOutcome.SKIPPED
-            each.reason = f"the same fault has failed at {_MAX_FAILURES} other points"
-    # The same fault is likely to fail again for the same reason, so the others go first.
-    waiting = {id(each) for each in alike if each.outcome is TrialOutcome.NOT_TRIED}
-    known.trials.sort(key=lambda each: id(each) in waiting)
+@contextmanager
+def _with_kept_folder(result: TrialResult) -> Iterator[TrialResult]:
+    """Save the logs of a run from the next runs of the same worker."""
+    with tempfile.TemporaryDirectory(prefix="planc-") as kept:
+        if result.folder is not None and result.folder.is_dir():
+            result = replace(result, folder=Path(shutil.move(result.folder, kept)))
+        yield result
 
 
 def _starts_in_scenario(subject: Subject) -> bool:
@@ -257,13 +302,3 @@ def _starts_in_scenario(subject: Subject) -> bool:
 
 def _seed(job: Job) -> int:
     return job.random.randrange(SEED_RANGE)
-
-
-def _describe(result: TrialResult) -> str:
-    if result.violations:
-        return f"`{result.violations[0].text}` did not hold"
-    return _first_line(result.reason)
-
-
-def _first_line(text: str) -> str:
-    return text.partition("\n")[0]

@@ -1,4 +1,4 @@
-"""The operations and recoveries whose failure points a hunt explores."""
+"""The operations, loads and starts whose failure points a hunt explores."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import FaultModel
 from planc.hunt.opening import distinct_loads
 from planc.hunt.sent_operations import SentOperation
+from planc_runtime.results.failure_points import restart_kind
 from planc_vocabulary.hunt_faults import POINT_KINDS
 from planc_vocabulary.operation_verbs import READING_VERBS
 
@@ -28,6 +29,27 @@ class Subject:
     """The node whose recovery after the operation is explored, instead of the operation."""
     is_first_start: bool = False
     """Whether the first start of all nodes is explored instead."""
+    is_load: bool = False
+    """Whether the plan's whole load, a stop and the start after it are explored instead."""
+
+    def restart_of(self, node: str) -> str:
+        """Return the kind of fault with which a node is restarted, or ""."""
+        return restart_kind(dict(self.faults)[node])
+
+    @property
+    def stock(self) -> list[str]:
+        """The nodes of stock servers. Without a service of the project, they are what it tests."""
+        models = self.base.fault_models
+        has_own = not all(each.is_stock for each in models)
+        return [node for each in models if each.is_stock and has_own for node in each.nodes]
+
+    @property
+    def restarted(self) -> list[str]:
+        """The nodes that are restarted to make their data old."""
+        if self.recovering:
+            return [self.recovering]
+        nodes = (each.nodes[0] for each in self.base.fault_models if each.nodes)
+        return [each for each in nodes if self.restart_of(each) and each not in self.stock]
 
     def model_of(self, node: str) -> FaultModel:
         return next(each for each in self.base.fault_models if node in each.nodes)
@@ -42,7 +64,7 @@ class Subject:
 
 
 def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[Subject]:
-    """Return the operations of all base scenarios, then the recoveries, then the first starts."""
+    """Return the operations and loads of all base scenarios, then recoveries and first starts."""
     loads = distinct_loads([each for each in bases if each.operations])
     subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
     return sorted(subjects, key=lambda each: (each.is_first_start, bool(each.recovering)))
@@ -62,19 +84,20 @@ def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> 
         warm_up = each if each in stores else [*alike, *stores, each][0]
         yield Subject(name + place, base, each, warm_up, faults)
     first = [*stores, *base.operations][0]
+    yield Subject(f"whole load{place}", base, first, first, faults, is_load=True)
     # The nodes of a cluster start alike, and these trials are the slowest.
     nodes = [model.nodes[0] for model in base.fault_models if model.nodes]
     faults = tuple((node, kinds if node in nodes else ()) for node, kinds in faults)
     for node in nodes:
-        if "crash" in dict(faults)[node]:
+        if restart_kind(dict(faults)[node]):
             yield Subject(f"recovery of {node}{place}", base, first, first, faults, node)
-    if any("crash" in kinds for _, kinds in faults):
+    if any(restart_kind(kinds) for _, kinds in faults):
         yield Subject(f"start-up{place}", base, first, first, faults, is_first_start=True)
 
 
 def _kinds(model: FaultModel, unsupported: Collection[str]) -> tuple[str, ...]:
     kinds = model.tolerated.kinds | model.unclaimed | model.unclaimed_at_points
-    if not model.max_down or "crash" not in kinds:
-        # A trial with a disk error ends with a crash.
-        kinds &= {"cut", "lose_unsynced"} if model.max_down else {"cut"}
+    if not model.max_down or not restart_kind(kinds):
+        # A trial with a disk error ends with a restart.
+        kinds &= {"cut"}
     return tuple(sorted((kinds & POINT_KINDS).difference(unsupported)))

@@ -1,8 +1,10 @@
 """The trials of `planc hunt` at failure points, which follow each other in one running cluster.
 
 trial_loop          runs the plan's `repeat` once for each trace and each trial
+load_tracer         traces the plan's whole load instead; explorer is the base of both
 point_probe         traces an operation or a start, and injects a fault at one of its steps
 point_selection     traces -> points
+load_selection      traces of the whole load -> points
 trial_planning      points -> trials
 quick_checks        ends a check as soon as it holds, also for schedules that share a cluster
 """

@@ -35,11 +35,8 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.results.failure_points import DOWNTIME, Point, PointTrial
+from planc_runtime.results.failure_points import DOWNTIME, WINDOW, Point, PointTrial
 
-_WINDOW = 1.2
-"""Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
-and flushers run once a second."""
 _LONGEST_TRACE = 10.0
 _START_TIMEOUT = 2.0
 _QUIET, _POLL = 0.1, 0.02
@@ -51,6 +48,8 @@ class Subject:
     sequel: Workload
     """What is sent after a disk error."""
     recovering: ClusterNode | None
+    outage: str
+    """The kind of fault from which it recovers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,7 +64,7 @@ class PointProbe:
     waiter: StartWaiter
 
     @property
-    def _world(self) -> WatchesSteps:
+    def world(self) -> WatchesSteps:
         assert isinstance(self.topology.world, WatchesSteps)
         return self.topology.world
 
@@ -85,7 +84,7 @@ class PointProbe:
 
     async def _steps_of_window(self) -> list[StepPattern]:
         async with self._tracing("") as trace:
-            await asyncio.sleep(_WINDOW)
+            await asyncio.sleep(WINDOW)
             return list(dict.fromkeys(step.pattern for step in (await trace.read()).steps))
 
     async def trace(
@@ -105,7 +104,7 @@ class PointProbe:
                 trace = _of_subject(Trace(traced.steps, began, answered), subject)
                 own = dict(own_steps(trace, idle))
                 last = max([answered, *(step.time for step in own.values())])
-                quiet = _QUIET if expected is not None and expected <= own.keys() else _WINDOW
+                quiet = _QUIET if expected is not None and expected <= own.keys() else WINDOW
                 if self.context.now() >= min(last + quiet, answered + _LONGEST_TRACE):
                     return trace, traced
                 await asyncio.sleep(_POLL)
@@ -122,7 +121,7 @@ class PointProbe:
 
             await launch(begin)
             launched = self.context.now()
-            await asyncio.sleep(_WINDOW)
+            await asyncio.sleep(WINDOW)
             traced = await recordings[0].read()
         # Nothing repeats the steps of `after ready`, so a crash in them tests no service.
         owners = (e for node in self.topology.nodes() for e in (node.service, node.declaration))
@@ -137,7 +136,7 @@ class PointProbe:
 
     @contextlib.asynccontextmanager
     async def _tracing(self, marker: str) -> AsyncIterator[StepTrace]:
-        trace = await self._world.trace_steps(marker)
+        trace = await self.world.trace_steps(marker)
         try:
             yield trace
         finally:
@@ -160,7 +159,7 @@ class PointProbe:
         peers = frozenset({self._host(point.peer)} if point.peer else ())
         pattern = StepPattern(self._host(point.node), point.verb, point.label, peers)
         marker = self._marker() if point.is_marked else ""
-        armed = await self._world.arm(Trigger(trial.moment, pattern, point.occurrence, marker))
+        armed = await self.world.arm(Trigger(trial.moment, pattern, point.occurrence, marker))
         target = self.node(trial.target)
         assert target is not None
         work = asyncio.ensure_future(self._begin(subject))
@@ -171,7 +170,7 @@ class PointProbe:
                 if subject.recovering:
                     # A program can make its first step before its backend has reported the start.
                     await asyncio.wait([work], timeout=_START_TIMEOUT)
-                await self._inject(trial.kind, target)
+                await self._inject(trial.kind, target, outcome=trial.partial, pattern=trial.files)
                 self.faults.all[-1].is_at_step = True
             await armed.release(refuse=is_reached and trial.kind == "fill_disk")
             await asyncio.sleep(DOWNTIME)
@@ -181,18 +180,24 @@ class PointProbe:
             work.cancel()
             await armed.release()
         if is_reached and trial.restart:
+            if subject.recovering:
+                # It may give up its start, but the restart must not interrupt it.
+                with contextlib.suppress(CannotRun):
+                    await self.waiter.wait_ready(target)
             if trial.goes_on:
                 await self.send(subject.sequel)
-            await self._restart(trial.restart, target)
-        await self._until_ready(target)
+            await self.restart(trial.restart, target)
+        else:
+            await self._until_ready(target)
 
-    async def _restart(self, kind: str, node: ClusterNode) -> None:
+    async def restart(self, kind: str, node: ClusterNode) -> None:
         """A node may have exited because of a disk error."""
         if node.running or kind == "lose_unsynced":
             await self._inject(kind, node)
             await self.faults.heal_all()
         if not node.running:
             await self._inject("start", node)
+        await self._until_ready(node)
 
     async def _reaches(
         self, armed: ArmedTrigger, subject: Subject, work: asyncio.Future[None], patience: float
@@ -228,14 +233,15 @@ class PointProbe:
 
     async def _prepare(self, subject: Subject) -> None:
         if subject.recovering:
-            await self._inject("crash", subject.recovering)
+            await self._inject(subject.outage, subject.recovering)
 
     async def _begin(self, subject: Subject) -> None:
         await (self.faults.heal_all() if subject.recovering else self.send(subject.operation))
 
-    async def _inject(self, kind: str, node: ClusterNode) -> None:
+    async def _inject(self, kind: str, node: ClusterNode, **options: str) -> None:
         target = NamedValue(NodeSet((node,), single=True), node.name)
-        await self.injectors().perform(Fault(kind, (target,)))
+        params = {name: value for name, value in options.items() if value}
+        await self.injectors().perform(Fault(kind, (target,), params=params))
 
     async def _until_ready(self, node: ClusterNode) -> None:
         try:

@@ -9,30 +9,30 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncIterator, Generator, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.points.explorer import Explorer
 from planc_runtime.engine.points.point_probe import PointProbe, Subject
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
-from planc_runtime.engine.points.quick_checks import QuickChecks
-from planc_runtime.engine.points.trial_planning import plan_trials
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.run_block import Block
-from planc_runtime.engine.statements.service_recovery import ServiceRecovery
-from planc_runtime.errors import NotSupported
-from planc_runtime.faults.capability_checks import require
+from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.interfaces.io_steps import StepPattern, TracedSteps, WatchesSteps
+from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.sourcemap import PlanLine
-from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
-from planc_vocabulary.io_steps import AT_STEP
+from planc_runtime.results.failure_points import (
+    PointTrial,
+    TrialOutcome,
+    doubt_about,
+    restart_kind,
+)
+from planc_runtime.results.partial_cuts import add_partial_cuts
 
 _TRACES = 3
 _TRIALS_PER_CLUSTER = 60
@@ -42,29 +42,22 @@ _ATTEMPTS = 3
 _MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
 
 
-class TrialLoop(QuickChecks):
-    def __init__(self, probe: PointProbe, recovery: ServiceRecovery, *parts: Any) -> None:
-        super().__init__(*parts)
-        self._probe = probe
-        self._recovery = recovery
-        assert self._config.options.points is not None
-        self._path = self._config.options.points
-        self._state = Exploration.read(self._path)
+class TrialLoop(Explorer):
+    def __init__(self, probe: PointProbe, *parts: Any) -> None:
+        super().__init__(probe, *parts)
         self._started = time.perf_counter()
         self._sequel: Workload | None = None
         self._idle: list[StepPattern] = []
         self._traces: list[Trace] = []
         self._trial: PointTrial | None = None
-        self._is_quick = self._has_new_iteration = False
+        self._has_new_iteration = self._is_closing = False
         # A small number would occur in every message, and could not mark the operation's steps.
         probe.oplog.values.following = max(probe.oplog.values.following, FIRST_ID)
 
     async def launch(self, parameters: Mapping[str, Any]) -> None:
-        world = self._probe.topology.world
-        if not isinstance(world, WatchesSteps) or AT_STEP not in world.capabilities:
-            raise NotSupported(world.name, "trace the steps of nodes")
         if not self._state.assignment.is_first_start:
             return await super().launch(parameters)
+        self._require_steps()
         launch = partial(self._launcher.launch, self._config.declaration.clusters)
         trace, traced = await self._probe.trace_first_start(launch)
         self._traces.append(trace)
@@ -74,50 +67,54 @@ class TrialLoop(QuickChecks):
 
     # --- the loop ---------------------------------------------------------------------------------
 
-    def times(self, n: Any) -> Iterator[int]:
-        if self._config.line(caller_location()).number != self._state.assignment.loop_line:
-            return iter(range(int(number(n, self._context.scope()))))
-        return self._iterations()
-
     def _iterations(self) -> Iterator[int]:
         state = self._state
         self._is_quick = True
-        while not state.is_traced:
-            yield 0
-            if (undecided := self._undecided()) is None:
+        # The first iteration has no fault, so that no trial is blamed for what came before it.
+        while not (state.is_traced and state.rounds):
+            if (undecided := (yield from self._iteration())) is None:
                 return
             state.undecided_checks = undecided
             if len(self._traces) == _TRACES:
                 self._plan()
-        for iteration in range(0 if state.assignment.is_first_start else _TRIALS_PER_CLUSTER):
-            is_late = time.perf_counter() - self._started > state.assignment.seconds
-            trial = min(state.untried, key=lambda each: each.attempts, default=None)
-            if trial is None or (is_late and iteration):
-                break
+        for trial in self._trials():
             self._trial, self._is_quick = trial, not trial.is_patient
             trial.attempts += 1
-            hit = len(state.batch)
-            yield 0
-            if (undecided := self._undecided()) is None:
+            hit, earlier = len(state.batch), len(self._probe.faults.all)
+            if (undecided := (yield from self._iteration())) is None:
                 return
-            if not self._judge(trial, undecided, is_reached=len(state.batch) > hit):
+            is_fit = self._judge(trial, undecided, is_reached=len(state.batch) > hit)
+            if trial.outcome is TrialOutcome.PASSED:
+                self._examine_faults(trial, self._probe.faults.all[earlier:])
+            state.write(self._path)
+            if not is_fit:
                 break
-        self._trial, self._is_quick = None, False
-        if state.batch:
-            yield 0
-        state.is_verified = self._undecided() is not None
+        self._trial, self._is_quick, self._is_closing = None, False, True
+        state.is_verified = not state.batch or (yield from self._iteration()) is not None
         state.write(self._path)
 
-    def _undecided(self) -> dict[str, str] | None:
-        """Return the iteration's inconclusive checks with their reasons, or None if one failed."""
-        self._probe.check_exits()
+    def _iteration(self) -> Generator[int, None, dict[str, str] | None]:
+        undecided = yield from super()._iteration()
         self._has_new_iteration = True
-        if self._recorder.end_scenario is None:
-            return None
-        results = self._recorder.summary.expectations
-        undecided = {e.text: e.measured for e in results if e.result is Result.INCONCLUSIVE}
-        results.clear()
         return undecided
+
+    def _trials(self) -> Iterator[PointTrial]:
+        """Stop before the first trial of a stock server, so that other subjects can go first."""
+        state = self._state
+        has_own = bool(self._traces) or any(not e.rank.is_stock for e in state.untried_in_loop)
+        for count in range(_TRIALS_PER_CLUSTER):
+            is_late = time.perf_counter() - self._started > state.assignment.seconds
+            due = [each for each in state.untried_in_loop if not (has_own and each.rank.is_stock)]
+            if not due or (is_late and count):
+                return
+            yield min(due, key=lambda each: each.attempts)
+
+    def _examine_faults(self, passed: PointTrial, faults: Sequence[ActiveFault]) -> None:
+        if doubt := doubt_about(each.record for each in faults):
+            passed.outcome, passed.reason = TrialOutcome.INCONCLUSIVE, doubt
+        else:
+            changes = [e for each in faults if each.is_at_step for e in each.record.rolled_back]
+            add_partial_cuts(self._state, passed, changes, self._config.seed)
 
     def _judge(self, trial: PointTrial, undecided: dict[str, str], *, is_reached: bool) -> bool:
         """Record the outcome of a trial, and return whether the cluster is fit for another.
@@ -140,29 +137,13 @@ class TrialLoop(QuickChecks):
                 for each in (trial,) if has_come else siblings:
                     if each.outcome is TrialOutcome.NOT_TRIED:
                         each.outcome = TrialOutcome.NOT_REACHED
-        state.write(self._path)
         return not doubts
 
     def _plan(self) -> None:
-        state, probe = self._state, self._probe
-        faults = self._supported_faults()
-        names = {node.machine: name for name in faults if (node := probe.node(name))}
-        selection = select_points(self._traces, self._idle, lambda host: names.get(host, host))
+        state = self._state
+        selection = select_points(self._traces, self._idle, self._name_of)
         state.points, state.background, state.aftermath = selection
-        is_start = bool(state.assignment.recovering) or state.assignment.is_first_start
-        state.trials = plan_trials(state.points, faults, is_start=is_start)
-        state.is_traced, state.is_all_working = True, self._recovery.is_all_working
-        state.write(self._path)
-
-    def _supported_faults(self) -> dict[str, list[str]]:
-        faults, lacking = self._state.assignment.faults, set[str]()
-        for kind in sorted({kind for kinds in faults.values() for kind in kinds}):
-            try:
-                require(kind, self._probe.topology.world)
-            except NotSupported as error:
-                lacking.add(kind)
-                self._state.blind_spots.append(error.message)
-        return {node: [e for e in kinds if e not in lacking] for node, kinds in faults.items()}
+        self._plan_trials()
 
     # --- the operation ----------------------------------------------------------------------------
 
@@ -178,7 +159,8 @@ class TrialLoop(QuickChecks):
             )
         assert self._sequel is not None
         recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
-        return self._explore(Subject(workloads[0], self._sequel, recovering))
+        outage = restart_kind(assignment.faults.get(assignment.recovering, ()))
+        return self._explore(Subject(workloads[0], self._sequel, recovering, outage))
 
     @asynccontextmanager
     async def _once_recovered(
@@ -208,6 +190,20 @@ class TrialLoop(QuickChecks):
                 if is_reached:
                     state.batch.append(next(i for i, e in enumerate(state.trials) if e is trial))
                     state.write(self._path)
+        elif self._is_closing and state.assignment.restarts:
+            await self._restart_again()
+
+    async def _restart_again(self) -> None:
+        """Do for each node's last trial what the next trial has done for the others.
+
+        A bad repair often shows only after more writes and another restart.
+        """
+        state = self._state
+        await asyncio.sleep(self._settle)
+        hit = {state.trials[e].target for e in state.batch if state.trials[e].kind != "cut"}
+        for name in sorted(hit & {e.node for e in state.points if not e.verb.is_message}):
+            if node := self._probe.node(name):
+                await self._probe.restart(restart_kind(state.assignment.faults[name]), node)
 
     async def _learn_idle_steps(self, subject: Subject) -> None:
         self._idle = await self._probe.idle_steps()
@@ -225,12 +221,6 @@ class TrialLoop(QuickChecks):
             state.settling = select_points(traces, self._idle, str).aftermath
         self._note_blind_spots(traced, node)
 
-    def _note_blind_spots(self, traced: TracedSteps, node: ClusterNode | None) -> None:
-        state = self._state
-        spots = [str(e) for e in traced.blind_spots if node is None or e.node == node.machine]
-        spots += ["the steps that did not fit into a trace"] if traced.truncated else []
-        state.blind_spots = list(dict.fromkeys([*state.blind_spots, *spots]))
-
     @property
     def _settle(self) -> float:
         """The seconds in which the operations before have made their last steps."""
@@ -240,14 +230,21 @@ class TrialLoop(QuickChecks):
 
     async def wait(self, seconds: Any) -> None:
         length = number(seconds, self._context.scope())
-        await super().wait(min(length, self._settle) if self._is_quick else length)
+        if self._is_quick and length > self._settle:
+            length = self._settle
+            self._note_haste()
+        await super().wait(length)
 
-    def _is_quick_at(self, line: PlanLine) -> bool:
-        return self._is_quick
+    def _note_haste(self) -> None:
+        self._state.was_hasty = True
+        self._state.write(self._path)
 
     def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
         """A suspected violation ends the cluster too. The hunt repeats its trial anyway."""
-        return replace(verdict, result=Result.FAILED) if verdict.data.get("suspected") else verdict
+        if not verdict.data.get("suspected"):
+            return verdict
+        self._note_haste()
+        return replace(verdict, result=Result.FAILED)
 
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         return verdict.result is Result.INCONCLUSIVE and line.text in self._state.undecided_checks

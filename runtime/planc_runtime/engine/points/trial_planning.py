@@ -3,55 +3,88 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from planc_runtime.results.failure_points import Point, PointTrial
+from planc_runtime.results.failure_points import (
+    Assignment,
+    Phase,
+    Point,
+    PointTrial,
+    Rank,
+    restart_kind,
+)
+from planc_vocabulary.disk_outcomes import OUTCOMES, DiskOutcome
 from planc_vocabulary.hunt_faults import DISK_ERRORS
 from planc_vocabulary.io_steps import Moment, Verb
 
 _FIRST_REPEATS, _LAST_REPEATS = 12, 2
 """Of many steps with one name, such as the writes of a large file, only these are tried."""
+_EARLY_REPEATS = 2
 _ORDER = ("crash", "cut", "lose_unsynced", "fill_disk", "fail_fsync")
+_DESTRUCTIVE = (Verb.RENAMES, Verb.REMOVES, Verb.TRUNCATES)
 
 
 def plan_trials(
-    points: Sequence[Point], faults: Mapping[str, Collection[str]], *, is_start: bool
+    points: Sequence[Point], assignment: Assignment, mapping: Collection[str] = ()
 ) -> list[PointTrial]:
-    """Return the trials that `faults` allows for each node, the most promising first.
+    """Return the trials that each node may get, the most promising first.
 
-    A node that calls no other is usually a database. It has seen more tests than its callers, and
-    takes longer to restart, so its own faults come last.
+    The nodes in `mapping` change files without any step.
     """
+    faults = assignment.faults
+    # A node that calls no other is usually a database. It has seen more tests than its callers, and
+    # takes longer to restart.
     callers = {each.node for each in points if each.verb is Verb.SENDS}
+    tiers = dict(_tiers(points))
     trials = [
         each
-        for trial in _trials(points, faults, is_start)
-        if trial.kind in faults.get(trial.target, ())
-        and (not is_start or trial.kind in ("crash", "lose_unsynced"))
-        for each in _with_restarts(trial, faults[trial.target])
+        for trial in _trials(points, tiers, faults, mapping)
+        if trial.kind in faults.get(trial.target, ()) and _is_possible(trial, points, assignment)
+        for each in _variants(trial, points[trial.point], faults[trial.target])
     ]
+    for each in trials:
+        point, is_internal = points[each.point], each.kind != "cut"
+        # Only the first recovery of a cluster follows the plan's load.
+        follows_load = point.is_rare and bool(assignment.recovering)
+        each.is_alone = assignment.is_load or assignment.is_first_start or follows_load
+        each.rank = Rank(
+            is_stock=is_internal and each.target in assignment.stock,
+            is_store=is_internal and bool(callers) and each.target not in callers,
+            tier=tiers[each.point] + (each.kind in DISK_ERRORS) + each.goes_on,
+            kind=_ORDER.index(each.kind),
+            frequency=point.frequency,
+        )
+    return sorted(trials, key=lambda each: each.rank)
 
-    def rank(trial: PointTrial) -> tuple[bool, bool, int]:
-        is_store = bool(callers) and trial.target not in callers and trial.kind != "cut"
-        return points[trial.point].is_rare, is_store, _ORDER.index(trial.kind)
 
-    return sorted(trials, key=rank)
+def _tiers(points: Sequence[Point]) -> Iterator[tuple[int, int]]:
+    """Yield the index of each point that gets trials, and how long those can wait.
 
-
-def _trials(
-    points: Sequence[Point], nodes: Collection[str], is_start: bool
-) -> Iterator[PointTrial]:
-    last = {each.node: index for index, each in enumerate(points) if not each.is_rare}
-    with_files = {each.node for each in points if not each.verb.is_message}
-    # A database may sync each of its files when it starts, so their names do not count there.
-    names = [(e.node, e.verb, e.peer, "" if is_start else e.label) for e in points]
+    Old data is most at risk next to a step that destroys some, and the tenth line of a log is
+    unlikely to show more than the first.
+    """
+    names = [(each.node, each.verb, each.peer, each.label, each.phase) for each in points]
     totals, seen = Counter(names), Counter[object]()
     for index, (point, name) in enumerate(zip(points, names, strict=True)):
         seen[name] += 1
-        if _FIRST_REPEATS < seen[name] <= totals[name] - _LAST_REPEATS:
+        is_risky = any(each.verb in _DESTRUCTIVE for each in points[max(0, index - 1) : index + 1])
+        is_spare = _FIRST_REPEATS < seen[name] <= totals[name] - _LAST_REPEATS
+        # A crash before a line of a log is also the only one after the step before it.
+        if is_spare and seen[names[index - 1]] > _FIRST_REPEATS:
             continue
+        is_late = seen[name] > _EARLY_REPEATS or point.is_rare
+        yield index, (not is_risky) + 2 * is_late
+
+
+def _trials(
+    points: Sequence[Point], chosen: Iterable[int], nodes: Collection[str], mapping: Collection[str]
+) -> Iterator[PointTrial]:
+    last = {each.node: index for index, each in enumerate(points) if not each.is_rare}
+    with_files = {*mapping, *(each.node for each in points if not each.verb.is_message)}
+    for index in chosen:
+        point = points[index]
         # A crash after any other step equals a crash before the node's next one.
-        is_last = index >= last.get(point.node, 0)
+        is_last = point.ends_series if point.phase else index >= last.get(point.node, 0)
         for moment in Moment if is_last else (Moment.BEFORE,):
             for kind in ("crash", "lose_unsynced") if point.node in with_files else ("crash",):
                 yield PointTrial(point=index, kind=kind, moment=moment, target=point.node)
@@ -61,8 +94,25 @@ def _trials(
         yield PointTrial(point=index, kind=_error(point.verb), moment=Moment.BEFORE, target=target)
 
 
-def _with_restarts(trial: PointTrial, allowed: Collection[str]) -> Iterator[PointTrial]:
-    """Yield a trial, or the two ways in which a disk error can come to light.
+def _is_possible(trial: PointTrial, points: Sequence[Point], assignment: Assignment) -> bool:
+    point = points[trial.point]
+    if trial.kind == "cut":
+        is_start = assignment.is_first_start or bool(assignment.recovering)
+        return not is_start and point.phase not in (Phase.STOP, Phase.START)
+    if trial.kind in DISK_ERRORS:
+        # A node may refuse to start on a broken disk, and a scenario cannot begin without it.
+        return not assignment.is_first_start
+    if trial.kind == "lose_unsynced" and (
+        assignment.is_first_start or point.phase is Phase.FIRST_LOAD
+    ):
+        # Before the first change there is nothing to roll back, and so no proof of a power cut.
+        made = points[: trial.point + (trial.moment is Moment.AFTER)]
+        return any(each.node == point.node and not each.verb.is_message for each in made)
+    return True
+
+
+def _variants(trial: PointTrial, point: Point, allowed: Collection[str]) -> Iterator[PointTrial]:
+    """Yield a trial, or each outcome of a disk error with the ways in which it can come to light.
 
     A node may acknowledge the failed operation, which its next write can repair. Or it may stop
     writing, which a restart repairs. What a failed sync has dropped is lost only in a power cut.
@@ -71,9 +121,15 @@ def _with_restarts(trial: PointTrial, allowed: Collection[str]) -> Iterator[Poin
         yield trial
         return
     is_sync = trial.kind == "fail_fsync"
-    restart = "lose_unsynced" if is_sync and "lose_unsynced" in allowed else "crash"
-    for goes_on in (True,) if is_sync and restart == "crash" else (False, True):
-        yield trial.model_copy(update={"restart": restart, "goes_on": goes_on})
+    restart = "lose_unsynced" if is_sync and "lose_unsynced" in allowed else restart_kind(allowed)
+    ways = (True,) if is_sync and restart == "crash" else (False, True)
+    for partial in ("", *OUTCOMES[trial.kind]):
+        if partial == DiskOutcome.SHORT_WRITE and point.verb is not Verb.WRITES:
+            continue
+        # The whole load goes on by itself, and so does a node after a single failure.
+        for goes_on in ways[:1] if point.phase or partial == DiskOutcome.ONE_FAILURE else ways:
+            changes = {"restart": restart, "goes_on": goes_on, "partial": str(partial)}
+            yield trial.model_copy(update=changes)
 
 
 def _error(verb: Verb) -> str:

@@ -1,0 +1,105 @@
+"""The search for the smallest plan that repeats a failure at a point on a new cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from planc.hunt.lost_files import fewest
+from planc.hunt.points.cases import Age, Case, Recipe
+from planc.hunt.points.scenario_parts import is_readiness
+from planc.hunt.statement_filter import is_cross_service_check, is_history_check
+from planc.hunt.trial import Trial
+from planc.hunt.trial_result import UNFINISHED, TrialResult
+from planc_runtime.results.failure_points import Phase
+
+_MAX_SHRINKING_RUNS = 12
+
+
+class Reproduced(NamedTuple):
+    recipe: Recipe
+    trial: Trial
+    result: TrialResult
+
+
+class Reproduction:
+    def __init__(
+        self, plan: Callable[[Recipe], Trial], run: Callable[[Trial], TrialResult]
+    ) -> None:
+        self._plan = plan
+        self._run = run
+        self._passed: set[Recipe] = set()
+        self.is_cut_short = False
+
+    def find(self, batch: Sequence[Case], rounds: int) -> Reproduced | None:
+        """Repeat the failure of a cluster that had some trials in some rounds of operations."""
+        found = next(filter(None, map(self._attempt, _suspects(batch, rounds))), None)
+        return found and self.simplify(found)
+
+    def simplify(self, found: Reproduced) -> Reproduced:
+        """Leave out each part that the failure does not need."""
+        runs = iter(range(_MAX_SHRINKING_RUNS))
+
+        def fails(recipe: Recipe) -> bool:
+            nonlocal found
+            smaller = self._attempt(recipe) if recipe != found.recipe else None
+            found = smaller or found
+            return smaller is not None
+
+        def fails_with(cases: Sequence[Case]) -> bool:
+            # The operations of the other trials stay, because their number may matter.
+            rounds = found.recipe.rounds + len(found.recipe.earlier) + 1 - len(cases)
+            recipe = replace(found.recipe, case=cases[-1], earlier=tuple(cases[:-1]), rounds=rounds)
+            return next(runs, None) is not None and fails(recipe)
+
+        fewest((*found.recipe.earlier, found.recipe.case), fails_with)
+        if not fails(Recipe(found.recipe.case, earlier=found.recipe.earlier)):
+            fails(replace(found.recipe, restarts_again=False))
+            fails(replace(found.recipe, rounds=0))
+            any(fails(replace(found.recipe, age=each)) for each in Age if each < found.recipe.age)
+        case = found.recipe.case
+        if case.point.phase is Phase.LOAD and case.point.occurrence > 1:
+            # The first occurrence is the surest to come again, also after a fix.
+            fails(replace(found.recipe, case=case.at_occurrence(1)))
+        return found
+
+    def _attempt(self, recipe: Recipe) -> Reproduced | None:
+        if self.is_cut_short or recipe in self._passed:
+            return None
+        result = self._run(trial := self._plan(recipe))
+        has_failed = result.violations and not result.has_missed_fault
+        if has_failed and not lacks_load(trial, result, self._run):
+            return Reproduced(recipe, trial, result)
+        self._passed.add(recipe)
+        self.is_cut_short = result.verdict in UNFINISHED
+        return None
+
+
+def lacks_load(trial: Trial, failed: TrialResult, run: Callable[[Trial], TrialResult]) -> bool:
+    """Return whether a check such as `count > 10` fails only because the trial sends little."""
+    check = failed.violations[0].check
+    if check is None or any(
+        e(check) for e in (is_history_check, is_cross_service_check, is_readiness)
+    ):
+        return False
+    return any(each.check == check for each in run(replace(trial, schedule=())).violations)
+
+
+def whole_batch(batch: Sequence[Case], rounds: int) -> Recipe:
+    """Return all that has happened to a shared cluster."""
+    idle = max(0, rounds - len(batch))
+    return Recipe(batch[-1], Age.LOADED, idle, tuple(batch[:-1]), restarts_again=True)
+
+
+def _suspects(batch: Sequence[Case], rounds: int) -> Iterator[Recipe]:
+    """Yield the recipes that may explain a failure in the last trial, the cheapest first."""
+    last = batch[-1]
+    yield Recipe(last)
+    if last.point.is_marked:
+        # A plan cannot tell a marked step from the poll before it.
+        yield Recipe(last.at_occurrence(last.point.occurrence + 1))
+    yield Recipe(last, Age.RESTARTED)
+    yield Recipe(last, earlier=tuple(batch[-2:-1]), restarts_again=True)
+    yield Recipe(last, Age.LOADED, restarts_again=True)
+    yield whole_batch(batch, rounds)
