@@ -221,6 +221,7 @@ FAULTS: dict[str, FaultDefinition] = {
         FaultDefinition(
             "fail_names", "fail names of {nodes}", "names", "fail_names", function=True
         ),
+        FaultDefinition("move_name", "move alias {pattern} to {nodes}", "names", "move_name"),
         _byzantine("lie", "make {nodes} lie"),
         _byzantine("equivocate", "make {nodes} equivocate"),
         _byzantine("replay", "make {nodes} replay"),

@@ -260,6 +260,7 @@ module.exports = grammar({
       $.setting_retransmit,
       $.depends,
       $.setting_alias,
+      $.setting_node_alias,
       $._target_item,
       $.after_ready,
     ),
@@ -277,6 +278,8 @@ module.exports = grammar({
     depends: $ => seq('depends', 'on', list($.dependency)),
 
     setting_alias: $ => seq('alias', list($.text)),
+
+    setting_node_alias: $ => seq('alias', $.text, 'to', $.name),
 
     dependency: $ => seq($.dotted, optional($.name)),
 
@@ -893,6 +896,7 @@ module.exports = grammar({
       $.throttle_cpu,
       $.exhaust_files,
       $.fail_names,
+      $.move_name,
       $.lie,
       $.equivocate,
       $.replay,
@@ -983,6 +987,8 @@ module.exports = grammar({
     exhaust_files: $ => seq('exhaust', 'files', 'of', $.targets),
 
     fail_names: $ => seq('fail', 'names', 'of', $.targets),
+
+    move_name: $ => seq('move', 'alias', $.text, 'to', $.targets),
 
     lie: $ => seq('make', $.targets, 'lie'),
 

@@ -1,6 +1,7 @@
 """Small programs for the tests of start-up, restarts, names and upgrades."""
 
 import asyncio
+import contextlib
 import os
 import socket
 import sys
@@ -54,3 +55,35 @@ async def job(node):
     await asyncio.sleep(float(os.environ.get("START", 0)))
     print("migration of", os.environ.get("SCHEMA", "schema 1"))
     sys.exit(int(os.environ.get("STATUS", 0)))
+
+
+async def patient(node):
+    """Answer each HTTP request after 0.2 s, and log in which half of that time a caller left."""
+
+    async def serve(reader, writer):
+        while await reader.read(4096):
+            for half in ("first", "second"):
+                with contextlib.suppress(TimeoutError):
+                    print("left in the", half, "half:", await asyncio.wait_for(reader.read(1), 0.1))
+                    break
+            else:
+                writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+        writer.close()
+
+    await asyncio.start_server(serve, node.address, 7000)
+    await asyncio.Event().wait()
+
+
+async def claimant(node):
+    """Report the role that the last POST has named. The second node begins as the leader."""
+    role = b"lead" if node.index == 2 else b"rest"
+
+    async def serve(reader, writer):
+        nonlocal role
+        while request := await reader.read(4096):
+            role = request[6:10] if request.startswith(b"POST") else role
+            writer.write(b'HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n{"role":"%s"}' % role)
+        writer.close()
+
+    await asyncio.start_server(serve, node.address, 8000)
+    await asyncio.Event().wait()

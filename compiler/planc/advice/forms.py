@@ -69,7 +69,7 @@ def _fault(row: FaultDefinition) -> Form:
         if found[1] in ("nodes", "links"):
             return found[0]
         if found[1] == "pattern":
-            return "{text}" if row.kind == "lose_unsynced" else '{text="*"}'
+            return "{text}" if row.kind in ("lose_unsynced", "move_name") else '{text="*"}'
         if found[1] == "period":
             return "{every=1s}"
         kind = row.amount or ""

@@ -7,8 +7,9 @@ from itertools import islice
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.after_ready_resolver import after_ready
+from planc.analysis.alias_resolver import aliases, node_aliases
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.lifecycle_resolver import aliases, dependencies
+from planc.analysis.lifecycle_resolver import dependencies
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.target_resolver import with_target
@@ -75,6 +76,7 @@ class _ClusterResolver:
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,
         )
+        cluster = cluster.changed(node_aliases=node_aliases(self.body, cluster))
         cluster = with_target(cluster, self.body, self.scope)
         return cluster.changed(after_ready=self.after_ready(cluster))
 

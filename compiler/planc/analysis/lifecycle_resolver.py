@@ -1,15 +1,11 @@
-"""Semantic analysis of `job`, `restart`, `depends on` and `alias`."""
+"""Semantic analysis of `job`, `restart` and `depends on`."""
 
 from __future__ import annotations
-
-import re
 
 from planc import model as m
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
-
-_DNS_NAME = re.compile(r"(?=.{1,253}$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*", re.ASCII)
 
 
 def job(body: SettingsBlock, scope: Scope) -> m.Job | None:
@@ -91,20 +87,3 @@ def _dependency(
         )
     condition = "ready" if condition == "healthy" else condition
     return m.Dependency(span=line.span, cluster=cluster, condition=condition)
-
-
-def aliases(body: SettingsBlock) -> tuple[str, ...]:
-    found: dict[str, None] = {}
-    for text in (each for line in body.settings("alias") for each in line.arguments):
-        known = body.problems.total
-        alias = body.resolver.plain(text, "an alias")
-        if _DNS_NAME.fullmatch(alias):
-            found[alias] = None
-        elif body.problems.total == known:
-            body.problems.report(
-                "bad-alias",
-                text.span,
-                f"`{alias[:60]}` is not a DNS name",
-                help='use letters, digits, `-` and `_`, with dots between labels: "db.internal"',
-            )
-    return tuple(found)

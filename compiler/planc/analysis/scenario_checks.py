@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.alias_resolver import check_moving_names
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.image_resolver import has_configured_image
@@ -79,6 +80,9 @@ class _ScenarioChecker:
         injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_capabilities(injections)
         self.check_fault_ports(injections, clusters)
+        if not self.has_syntax_errors:
+            started = {each.name: each for each in (*clusters, *self.scenario.own_clusters)}
+            check_moving_names(self.resolver, injections, list(started.values()))
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             mocks=tuple(mocks),

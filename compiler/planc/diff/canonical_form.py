@@ -52,6 +52,7 @@ _UNORDERED = {
     "workloads",
     "depends",
     "aliases",
+    "node_aliases",
 }
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}

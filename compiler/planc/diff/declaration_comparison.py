@@ -99,7 +99,10 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
     if not differ.same(old.depends, new.depends, scope):
         waits = (_listed(f"{e.cluster.name} {e.condition}" for e in c.depends) for c in (old, new))
         _add_if_different(differ, f"`depends on` of {name}", old, new, *waits)
-    aliases = (_listed(each.aliases) for each in (old, new))
+    aliases = (
+        _listed([*each.aliases, *(f"{e.name} to {e.to}" for e in each.node_aliases)])
+        for each in (old, new)
+    )
     _add_if_different(differ, f"`alias` of {name}", old, new, *aliases)
     for attribute in ("pods", "release", "addresses"):
         if not differ.same(getattr(old, attribute), getattr(new, attribute), scope):

@@ -172,6 +172,9 @@ class Declarations:
         ]
         args += self.list_argument("depends", depends)
         args += [keyword("aliases", strings(node.aliases))] if node.aliases else []
+        args += self.list_argument(
+            "node_aliases", [strings([e.name, e.to]) for e in node.node_aliases]
+        )
         args += [keyword("pods", self.pods(node.pods))] if node.pods else []
         args += [keyword("release", self.release(node.release))] if node.release else []
         args += self.list_argument("addresses", [self.exprs.lower(e) for e in node.addresses])

@@ -218,6 +218,15 @@ class Dependency(Item):
     """"started", "ready" or "completed"."""
 
 
+class NodeAlias(Item):
+    """A DNS name that resolves to one node of its cluster, and can move."""
+
+    name: str
+    to: str
+    """The name of a node, or the role that the name follows."""
+    is_role: bool = False
+
+
 class Cluster(Declaration):
     kind: Literal["cluster"] = "cluster"
     members: tuple[Nodes, ...]
@@ -228,6 +237,7 @@ class Cluster(Declaration):
     depends: tuple[Dependency, ...] = ()
     aliases: tuple[str, ...] = ()
     """Additional DNS names that resolve to its nodes."""
+    node_aliases: tuple[NodeAlias, ...] = ()
     pods: Pods | None = None
     release: Release | None = None
     addresses: tuple[Expression, ...] = ()

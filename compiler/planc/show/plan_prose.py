@@ -102,6 +102,9 @@ class _PlanDescriber(StatementDescriber):
             description += f". It starts when {join_words(waits)}"
         if cluster.aliases:
             description += f". It is also named {join_words([f'`{e}`' for e in cluster.aliases])}"
+        for alias in cluster.node_aliases:
+            verb = "follows the role" if alias.is_role else "resolves to"
+            description += f". The name `{alias.name}` {verb} `{alias.to}`"
         description += self.target(cluster)
         keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
         for owner in (*map(self.plan.declaration, keys), cluster):

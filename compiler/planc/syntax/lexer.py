@@ -41,6 +41,7 @@ _NAMES_WHEN_CALLED = frozenset(
         "ABORT",
         "DRAIN",
         "EVICT",
+        "MOVE",
         "INJECT",
         "STRESS",
     }

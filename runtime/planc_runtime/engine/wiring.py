@@ -336,6 +336,7 @@ def assemble(
         group_names.set_listed,
         HookRunner(context, commands, readiness).run,
         observations.changed,
+        group_names.follow_role,
     )
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     node_starter = NodeStarter(config, topology, context, commands, waiter)

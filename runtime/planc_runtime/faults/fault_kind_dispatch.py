@@ -72,6 +72,10 @@ async def _apply(
             return await process_faults.on_each(
                 nodes, lambda node: process_faults.lose_unsynced(node, topology, pattern, chosen)
             )
+        case "move_name":
+            from planc_runtime.faults.moving_names import move_name
+
+            return [move_name(str(targets.amounts["pattern"]), nodes, topology.moving_names)]
         case "hang_up":
             from planc_runtime.faults.hang_ups import hang_up
 

@@ -17,6 +17,7 @@ from planc_runtime.plan.upgrades import Upgrade
 
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_ups import Switches
+    from planc_runtime.faults.moving_names import MovingName
 
 
 class FaultTarget(NodeView, Protocol):
@@ -63,6 +64,8 @@ class FaultTopology(Protocol):
     def world(self) -> World: ...
     @property
     def hang_up_switches(self) -> Switches: ...
+    @property
+    def moving_names(self) -> Mapping[str, MovingName]: ...
 
     def nodes(self) -> Sequence[FaultTarget]:
         """Return all nodes of the scenario, in the order of their clusters."""

@@ -378,6 +378,14 @@ class ServesNames(Protocol):
 
 
 @runtime_checkable
+class MovesNames(Protocol):
+    """The capability `move_name`."""
+
+    def point_name(self, name: str, address: str) -> int:
+        """Resolve a lower-case name to one IPv4 address, and return its lookups so far."""
+
+
+@runtime_checkable
 class ReportsBreakage(Protocol):
     """A world whose own infrastructure can fail during a scenario."""
 

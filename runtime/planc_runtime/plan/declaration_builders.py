@@ -226,6 +226,7 @@ def cluster(
     pods: Pods | None = None,
     release: Release | None = None,
     addresses: Sequence[Any] = (),
+    node_aliases: Sequence[Sequence[str]] = (),
 ) -> Cluster:
     """Declare the nodes of a cluster. `set` overrides parameters of their services."""
     return Cluster(
@@ -240,6 +241,7 @@ def cluster(
         pods,
         release,
         tuple(addresses),
+        node_aliases=node_aliases,
     )
 
 

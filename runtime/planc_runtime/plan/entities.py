@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -190,6 +190,8 @@ class Cluster(Expr):
     """The running servers that are its nodes on the backend `external`."""
     network_of: str | None = None
     """The cluster whose first node shares its address and its localhost with these nodes."""
+    node_aliases: Sequence[Sequence[str]] = ()
+    """Pairs of a DNS name that can move, and the node or else the role that it resolves to."""
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.system().cluster(self.name)

@@ -171,6 +171,7 @@ class Scenario(Protocol):
         pods: Pods | None = None,
         release: Release | None = None,
         addresses: Sequence[Any] = (),
+        node_aliases: Sequence[Sequence[str]] = (),
     ) -> Cluster:
         """Start a cluster that is local to this scenario."""
 

@@ -43,6 +43,10 @@ LINKS = {
     "refuse": f"planc.refuse({N2}, seconds=0.5)",
     "refuse from": f'planc.refuse({N2}, planc.node(store, "n1"), seconds=0.5)',
     "cut": f"planc.cut({N2})",
+    **{
+        kind: f'planc.inject("{kind}", planc.all_of(store), seconds=0.5)'
+        for kind in ("cut_silently", "cut_mid_reply", "hang_up")
+    },
 }
 MACHINES = {
     "skew": f"planc.skew({N2}, by=-5.0, seconds=0.5)",

@@ -22,6 +22,7 @@ _NEED_RUNNING_NODE = (
     "pause", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "flap", "isolate",
     "slow_disk", "fail_fsync", "throttle_cpu", "limit_memory", "exhaust_files", "fail_names",
     "crash_child",
+    "cut_silently", "cut_mid_reply", "hang_up",
 )  # fmt: skip
 """The faults that affect only a running node. A full disk or a clock skew persists until it
 restarts.

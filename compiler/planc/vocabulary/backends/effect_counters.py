@@ -66,6 +66,7 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "limit_memory": EffectCounter("memory allocations that were refused"),
     "throttle_cpu": EffectCounter("times that the node was throttled after it used its share"),
     "exhaust_files": EffectCounter("calls that could not get a file descriptor"),
+    "move_name": EffectCounter("lookups of the moved name"),
     "fail_names": EffectCounter(
         "name lookups that failed",
         "lookups are counted only on `sim`, because a real node reads a hosts file",

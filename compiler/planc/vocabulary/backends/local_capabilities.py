@@ -89,6 +89,7 @@ _NETNS: dict[str, Support] = {
         "frames of the link pass the switch, which impairs those of the port"
     ),
     "fail_names": exact("the node's own hosts file is emptied, and its name server knows no name"),
+    "move_name": exact("the name server of each node gives the new address"),
     "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
     "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
     "retransmit": approximate("it sets tcp_rto_max_ms, which needs Linux 6.15 and is at least 1 s"),
@@ -113,6 +114,7 @@ _REDIRECT: dict[str, Support] = {
     "cut_mid_reply": _NO_PACKETS,
     "on_port": impossible("the proxy applies each fault to all connections between two hosts"),
     "fail_names": impossible("nodes read the hosts file of this host"),
+    "move_name": impossible("nodes read the hosts file of this host"),
     "ipv6": impossible("the addresses in 127.0.0.0/8 are IPv4 only"),
     "multicast": impossible("all nodes share one interface and its multicast groups"),
     "retransmit": impossible("the setting is global to this host, so planc does not change it"),

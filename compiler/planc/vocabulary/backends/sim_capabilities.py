@@ -76,6 +76,7 @@ SIM = Backend(
                 "throttle_cpu": approximate("each callback is assumed to take 50 us at full speed"),
                 "exhaust_files": exact("the next open, socket or accept call fails with EMFILE"),
                 "fail_names": exact("getaddrinfo fails"),
+                "move_name": exact("getaddrinfo gives the new address"),
                 "ipv6": impossible("simulated hosts have IPv4 addresses only"),
                 "multicast": impossible("a simulated datagram has a single receiver"),
                 "retransmit": exact("the maximum retransmission timeout of the simulated TCP"),

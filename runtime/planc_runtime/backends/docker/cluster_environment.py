@@ -349,6 +349,10 @@ class DockerWorld(WatchedWorld):
         """See `ServesNames`."""
         self.network.set_names(groups, ipv4_only, list(map(self.network.host_of, name_servers)))
 
+    def point_name(self, name: str, address: str) -> int:
+        """See `MovesNames`."""
+        return self.network.point_name(name, address)
+
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
         self.network.set_listed(address, listed)

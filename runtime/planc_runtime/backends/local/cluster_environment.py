@@ -299,6 +299,12 @@ class LocalWorld(WatchedWorld):
         if isinstance(self._network, NetnsNetwork):
             self._network.set_names(groups, ipv4_only, name_servers)
 
+    def point_name(self, name: str, address: str) -> int:
+        """See `MovesNames`."""
+        if not isinstance(self._network, NetnsNetwork):
+            raise self._not_supported("move_name")
+        return self._network.point_name(name, address)
+
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
         if isinstance(self._network, NetnsNetwork):

@@ -154,6 +154,10 @@ class SimWorld(FaultMixin, WatchedWorld):
         """See `ServesNames`."""
         self.network.names.groups.update(groups)
 
+    def point_name(self, name: str, address: str) -> int:
+        """See `MovesNames`."""
+        return self.network.names.point(name, address)
+
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
         self.network.names.set_listed(address, listed)

@@ -49,7 +49,7 @@ _CONNECTIONS = {"refuse", "cut", "cut_silently", "cut_mid_reply", "hang_up", "on
 _CLOCKS = {"skew", "jump", "drift"}
 _DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
 _LIMIT_COUNTERS = ("starved", "stopped")
-_RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names"}
+_RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names", "move_name"}
 CAPABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
 
 

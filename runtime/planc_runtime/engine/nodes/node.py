@@ -72,6 +72,8 @@ class NodeListener:
     """See `HookRunner.run`."""
     changed: Callable[[], None] = lambda: None
     """See `Observations.changed`."""
+    reports_role: Callable[[ClusterNode, str | None], None] = lambda node, role: None
+    """See `GroupNames.follow_role`."""
 
 
 class ClusterNode:
@@ -286,6 +288,7 @@ class ClusterNode:
         """Store a new status, and return whether it differs from the previous one."""
         self.probe_error, self.has_reported = "", True
         changed = self._status is UNKNOWN or status != self._status or role != self._role
+        self._listener.reports_role(self, role)
         self._status, self._role, self.last_role = status, role, role
         return changed
 

@@ -13,6 +13,7 @@ from planc_runtime.interfaces.targets import SharesData
 
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_ups import Switches
+    from planc_runtime.faults.moving_names import MovingName
 
 OBSERVER = "planc"
 """The host that probes come from. Link faults never affect it."""
@@ -33,6 +34,7 @@ class Topology:
     """For each cluster, the time at which it and the clusters launched with it were ready."""
     has_earlier_data: bool = False
     hang_up_switches: Switches = field(init=False, default_factory=dict)
+    moving_names: dict[str, MovingName] = field(init=False, default_factory=dict)
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
 

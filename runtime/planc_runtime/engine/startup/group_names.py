@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.interfaces.backend import ReportsMissing, ServesNames
+from planc_runtime.faults.capability_checks import require
+from planc_runtime.interfaces.backend import MovesNames, ReportsMissing, ServesNames
 from planc_runtime.plan.entities import Cluster
 
 DNS_PORT = 53
@@ -27,7 +28,7 @@ class GroupNames:
         """
         world = self._world()
         if world is None:
-            if any(cluster.aliases for cluster in clusters):
+            if any(cluster.aliases or cluster.node_aliases for cluster in clusters):
                 raise self._not_supported()
             return
         self._clusters += clusters
@@ -51,6 +52,46 @@ class GroupNames:
         for node in nodes:
             if node.spare and not node.starts:
                 self.set_listed(node, False)
+        for cluster in clusters:
+            for name, target in cluster.node_aliases:
+                self._add_moving_name(cluster, name.lower(), target)
+        # Such a name takes precedence over a label or a service, which were just published.
+        for moving in self.topology.moving_names.values():
+            moving.publish()
+
+    def follow_role(self, node: ClusterNode, role: str | None) -> None:
+        """Move the names of a role to a node that reports it, before `last_role` is updated.
+
+        A deposed leader that still claims the role does not get them back from its successor.
+        """
+        for name in self.topology.moving_names.values():
+            if role is None or (name.role, name.home.cluster) != (role, node.cluster):
+                continue
+            home = self.topology.node_on(name.home.machine)
+            is_vacant = home.last_role != role or not home.running
+            if home is not node and (is_vacant or node.last_role != role):
+                name.home = node
+                with contextlib.suppress(CannotRun):
+                    name.publish()
+
+    def _add_moving_name(self, cluster: Cluster, name: str, target: str) -> None:
+        from planc_runtime.faults.moving_names import MovingName
+
+        world, nodes = self.topology.world, self.topology.nodes_of(cluster.name)
+        require("move_name", world)
+        assert isinstance(world, MovesNames)
+        named = next((node for node in nodes if node.name == target), None)
+        if named is None and not any(target in node.service.roles for node in nodes):
+            raise CannotRun(
+                f"`{target}` is neither a node nor a role of the cluster `{cluster.name}`",
+                help=f'write `alias "{name}" to {nodes[0].name}`',
+            )
+        self.topology.moving_names[name] = MovingName(
+            name,
+            named or min(nodes, key=lambda node: node.spare),
+            None if named else target,
+            lambda to: world.point_name(name, self.topology.node_on(to.machine).placement.address),
+        )
 
     def set_listed(self, node: ClusterNode, listed: bool) -> None:
         if node.declaration is not None and node.declaration.network_of is not None:

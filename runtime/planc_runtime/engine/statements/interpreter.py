@@ -205,6 +205,7 @@ class Interpreter:
         pods: Pods | None = None,
         release: Release | None = None,
         addresses: Sequence[Any] = (),
+        node_aliases: Sequence[Sequence[str]] = (),
     ) -> Cluster:
         declared = declaration_builders.cluster(
             name,
@@ -218,6 +219,7 @@ class Interpreter:
             pods=pods,
             release=release,
             addresses=addresses,
+            node_aliases=node_aliases,
         )
         await self._launcher.launch([declared])
         return declared

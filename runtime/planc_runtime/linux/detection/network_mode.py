@@ -34,7 +34,7 @@ _IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit", "cut
 """The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
     {"partition", "refuse", "cut", "cut_silently", "on_port", *_IMPAIRMENTS}
-    | {"fail_names", "retransmit", "ipv6", "multicast"}
+    | {"fail_names", "move_name", "retransmit", "ipv6", "multicast"}
 )
 """All capabilities that depend on the network mode."""
 _KERNEL_FEATURES = frozenset({"retransmit", "ipv6"})
@@ -47,7 +47,7 @@ MODES = (ROOT, USERNS, REDIRECT, LOOPBACK)
 _NO_PACKETS = "the proxy forwards TCP streams and does not see packets"
 _PROXY_LIMITS = {
     "on_port": "the proxy applies each fault to all connections between two hosts",
-    "fail_names": "nodes read the hosts file of this host",
+    **dict.fromkeys(("fail_names", "move_name"), "nodes read the hosts file of this host"),
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",
     "retransmit": "the setting is global to this host, so planc does not change it",

@@ -18,6 +18,8 @@ RESOLV_CONF = f"nameserver {ADDRESS}\noptions ndots:0\n"
 
 _TTL = 600
 """Docker's value. A client that caches a stale answer there must do so here too."""
+_MOVING_TTL = 1
+"""A client that respects it finds a moved name within the time of a scenario."""
 _HEADER = struct.Struct("!6H")
 _RECORD = struct.Struct("!HHHIH4s")
 _MAX_MESSAGE = 512
@@ -69,8 +71,9 @@ def respond(query: bytes, table: NameTable | None) -> bytes | None:
     addresses = table.lookup(name) if table is not None and kind in (_A, _ANY) else []
     # A truncated response would send the client to TCP. A large group gives a rotating subset.
     room = max(0, _MAX_MESSAGE - _HEADER.size - len(question)) // _RECORD.size
+    ttl = _MOVING_TTL if table is not None and name in table.moving else _TTL
     records = [
-        _RECORD.pack(_QUESTION_NAME, _A, _INTERNET, _TTL, 4, socket.inet_aton(address))
+        _RECORD.pack(_QUESTION_NAME, _A, _INTERNET, ttl, 4, socket.inet_aton(address))
         for address in addresses[:room]
     ]
     flags = _RESPONSE_FLAGS | flags & _RECURSION_DESIRED | (0 if known else _NO_SUCH_NAME)

@@ -160,6 +160,10 @@ class NetnsNetwork:
             self.rpc.request("add_names", groups={name: addresses})
         self.rpc.request("exempt_hosts", ipv4_only=ipv4_only, name_servers=name_servers)
 
+    def point_name(self, name: str, address: str) -> int:
+        """See `MovesNames`."""
+        return int(self.rpc.request("point_name", name=name, address=address))
+
     def set_listed(self, address: str, listed: bool) -> None:
         """See `ServesNames`."""
         self.rpc.request("list_address", address=address, listed=listed)

@@ -176,6 +176,9 @@ class NetnsServer:
                 listener.close()
         return None, []
 
+    def _do_point_name(self, name: str, address: str) -> Reply:
+        return self._name_table.point(name, address), []
+
     def _do_list_address(self, address: str, listed: bool) -> Reply:
         self._name_table.set_listed(address, listed)
         return None, []

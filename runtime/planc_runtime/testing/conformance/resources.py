@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import cast
 
-from planc_runtime.interfaces.backend import HasNames, HasProbes, HasResources
+from planc_runtime.interfaces.backend import HasNames, HasProbes, HasResources, MovesNames
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
@@ -88,6 +88,15 @@ class TestResources:
 
 
 class TestNames:
+    @scenario("move_name")
+    async def test_a_name_moves_and_counts_its_lookups(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        assert isinstance(cluster.world, MovesNames)
+        for node in ("n1", "n2"):
+            address = cluster.node(node).placement.address
+            assert bool(cluster.world.point_name("primary", address)) == (node == "n2")
+            assert await cluster.request("n1", "resolve primary") == address
+
     @scenario("fail_names")
     async def test_names_fail_until_healed(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")

@@ -136,7 +136,8 @@ class Witness:
         self.append("synced", "x" * 10_000)
 
     async def resolve(self, name, *_):
-        await asyncio.get_running_loop().getaddrinfo(name, 8000, family=socket.AF_INET)
+        found = await asyncio.get_running_loop().getaddrinfo(name, 8000, family=socket.AF_INET)
+        return found[0][4][0]
 
     async def peer(self, name, method, body):
         """Send a line to a peer, over a new connection or, with POST, over one that is kept."""

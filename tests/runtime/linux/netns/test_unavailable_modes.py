@@ -128,7 +128,7 @@ def test_the_doctor_prints_one_line_per_backend() -> None:
     lines = dict(line.split(None, 1) for line in done.stdout.splitlines())
     assert list(lines) == ["sim", "local", "docker", "kubernetes", "external"]
     assert lines["local"].startswith("available with limits: network mode redirect")
-    assert "missing corrupt, drop, duplicate, fail_names" in lines["local"]
+    assert "missing corrupt, cut_mid_reply, cut_silently, drop" in lines["local"]
     assert "unshare: Operation not permitted" in lines["local"]
     assert "fix: in a container: `docker run" in lines["local"]
     assert "loopback" not in done.stdout
