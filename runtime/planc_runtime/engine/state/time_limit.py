@@ -42,7 +42,7 @@ class TimeLimit:
         return self.is_cancelling or (deadline is not None and now > deadline)
 
     def remaining(self) -> float:
-        """Return the seconds until the timeout. After a timely end of the body, it starts anew."""
+        """Return the seconds until the timeout. After a timely end of the body, it restarts."""
         if self.timeout is None:
             return 0.0 if self._was_overrun else self.seconds
         if (deadline := self.timeout.when()) is None:
