@@ -2,7 +2,7 @@
 
 A *rise* is an increase that no later sample gives back, so a spike is none. The pauses between the
 rises say how long a plateau must be: a leak in every third round often pauses for five. Noise is
-told from growth by the Mann-Kendall test, which uses only the order of the values, and so needs no
+separated from growth by the Mann-Kendall test, which uses only the order of the values and needs no
 tolerance in their unit.
 """
 

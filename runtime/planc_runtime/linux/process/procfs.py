@@ -93,7 +93,7 @@ def listening(pid: int) -> list[str]:
 
 def listeners(pid: int) -> dict[str, str]:
     """Return the endpoints of all listening TCP sockets in a process's network, by inode."""
-    found = {}
+    found: dict[str, str] = {}
     for table, size in (("tcp", 4), ("tcp6", 16)):
         try:
             with open(f"/proc/{pid}/net/{table}") as file:

@@ -65,7 +65,8 @@ def _common_ancestor(members: Sequence[Process], processes: Sequence[Process]) -
             path.insert(0, parent)
     top = min((path[0] for path in paths), key=_identity)
     levels = zip(*(path for path in paths if path[0] == top), strict=False)
-    return [level[0] for level in levels if len(set(level)) == 1][-1]
+    shared: list[Process] = [level[0] for level in levels if len(set(level)) == 1]
+    return shared[-1]
 
 
 def _children(parent: Process, processes: Sequence[Process]) -> list[Process]:
