@@ -43,7 +43,11 @@ class Form:
 def forms(*, checks: bool) -> tuple[Form, ...]:
     """Return the expectations or the other statements. An earlier form wins a tie."""
     found = [
-        *(_fault(row) for row in FAULTS.values() if row.kind not in ("upgrade", "inject_hook")),
+        *(
+            _fault(row)
+            for row in FAULTS.values()
+            if row.kind not in ("upgrade", "inject_hook", "move_name")
+        ),
         *(_measure(row) for row in MEASURES.values() if row.name != METRIC),
         *map(_property, HISTORY_PROPERTIES),
         *map(_listed, table()["form"]),
@@ -69,7 +73,7 @@ def _fault(row: FaultDefinition) -> Form:
         if found[1] in ("nodes", "links"):
             return found[0]
         if found[1] == "pattern":
-            return "{text}" if row.kind in ("lose_unsynced", "move_name") else '{text="*"}'
+            return "{text}" if row.kind == "lose_unsynced" else '{text="*"}'
         if found[1] == "period":
             return "{every=1s}"
         kind = row.amount or ""

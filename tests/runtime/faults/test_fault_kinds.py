@@ -45,7 +45,7 @@ LINKS = {
     "cut": f"planc.cut({N2})",
     **{
         kind: f'planc.inject("{kind}", planc.all_of(store), seconds=0.5)'
-        for kind in ("cut_silently", "cut_mid_reply", "hang_up")
+        for kind in ("cut_silently", "cut_mid_reply")
     },
 }
 MACHINES = {

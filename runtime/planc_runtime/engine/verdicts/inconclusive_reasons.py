@@ -152,8 +152,11 @@ class InconclusiveReasons:
                 if self._left_early(name, sent):
                     continue
                 errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
-                what = "got a response" if sent else "ever reached the system"
-                text = f"no operation of the workload {name} {what}: {errors}"
+                text = (
+                    f"no operation of the workload {name} got a response: {errors}"
+                    if sent
+                    else f"no operation of the workload {name} ever reached the system: {errors}"
+                )
                 yield Reason(kind=ResultKind.WORKLOAD_UNANSWERED, text=text)
 
     def _left_early(self, workload: str, sent: list[Operation]) -> bool:
