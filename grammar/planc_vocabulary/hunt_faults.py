@@ -26,7 +26,7 @@ GENERATED_KINDS = DELAY_KINDS | {
 DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
 """Faults that a hunt injects only into single calls, at failure points."""
 POINT_KINDS = DISK_ERRORS | {"crash", "cut", "lose_unsynced"}
-INCIDENT_KINDS = frozenset({"cut_silently", "cut_mid_reply", "hang_up", "crash_child"})
+INCIDENT_KINDS = frozenset({"cut_silently", "cut_mid_reply", "hang_up", "crash_child", "move_name"})
 """Faults that a hunt injects only in the incidents with which it opens."""
 KINDS_BY_NAME = {
     kind.replace("_", " "): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS | INCIDENT_KINDS)

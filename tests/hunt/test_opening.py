@@ -56,8 +56,8 @@ def folder(tmp_path, monkeypatch):
     Path("planc.yaml").touch()
 
 
-def hunt(rule, runs=1, tolerates="", budget=None):
-    Path("plans/p.plan").write_text(PLAN.replace("TOLERATES", tolerates))
+def hunt(rule, runs=1, tolerates="", budget=None, plan=PLAN):
+    Path("plans/p.plan").write_text(plan.replace("TOLERATES", tolerates))
     project, executor = Project.find(), Executor(rule)
     executor.backend = "local"
     bases = load_base_scenarios(project, ["plans/p.plan"], "local")
@@ -165,3 +165,14 @@ def test_a_bug_that_needs_several_faults_becomes_a_loop():
     [finding] = hunt(rule)[0].findings
     assert "repeat 4 times" in finding.plan.text
     assert "db1" not in finding.plan.text.partition("scenario")[2]
+
+
+def test_an_alias_moves_away_from_a_node_that_stops():
+    pair = '{\n  nodes 2 of api as db\n  alias "writer" to db1\n}'
+    _, trials, _ = hunt(
+        lambda _: PASSED, 3, plan=PLAN.replace("{ nodes 1 of r.redis as db1 }", pair)
+    )
+    for each in trials[:2]:
+        plan = PlanFile("plans/trial.plan", print_plan(each))
+        compile_plan(Project.find(), plan, Path("test_it.py").absolute())
+    assert 'stop db1 for good at 1s move alias "writer" to db2' in " ".join(plan.text.split())

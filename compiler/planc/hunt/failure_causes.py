@@ -41,7 +41,7 @@ _EFFECTS = {
     "isolate": (),
     "start": (),
 }
-"""An episode has one cause, so it can be told from others more finely than a random schedule."""
+"""An episode has one cause, so episodes are distinguished more finely than random schedules."""
 Effects = frozenset[tuple[str, str]]
 _EXCESS = "too many nodes down"
 _UNFLUSHED = "unsynced files of the start"

@@ -87,6 +87,8 @@ class FaultModel:
     """The longest timeout in seconds that those workloads or their clients state."""
     may_listen: bool = True
     """False for a worker without ports, on which others depend only for the order of starts."""
+    movable_names: tuple[tuple[str, int], ...] = ()
+    """The aliases that stay on a node, each with the index of that node."""
     is_stock: bool = False
     """Whether it is a third party's server, whose own bugs the project cannot fix."""
 
@@ -181,6 +183,11 @@ def build_fault_models(
             is_called=bool(callers),
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
             may_listen=any(e.ports or e.image or e.compose for e in services),
+            movable_names=tuple(
+                (each.name, cluster.node_names.index(each.to))
+                for each in cluster.node_aliases
+                if not each.is_role and each.to in cluster.node_names
+            ),
             is_stock=not (callers or cluster.depends) and all(map(_is_ready_made, services)),
         )
         if not cluster.counted:
@@ -193,7 +200,8 @@ def build_fault_models(
             without = config.get("without", ())
             excluded = {KINDS_BY_NAME[name] for name in without}
             excluded |= {"crash_child"} if "crash" in excluded or not model.max_down else set()
-            excluded |= INCIDENT_KINDS - {"crash_child"} if "cut" in excluded else set()
+            excluded |= {"cut_silently", "cut_mid_reply", "hang_up"} if "cut" in excluded else set()
+            excluded |= set() if model.movable_names else {"move_name"}
             yield replace(
                 model,
                 unclaimed=_unclaimed(model, without),

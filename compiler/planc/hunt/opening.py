@@ -28,6 +28,7 @@ _IDLE_TAIL = 3500
 """The time in which a service reconnects by itself, before a request could make it do so."""
 _REPLICA_TAIL = 3000
 """A replicated cluster must have recovered before its next node goes down."""
+_FOR_GOOD = name("good")
 _MORE_CHANCES = 4
 _SHORT_STALL, _LONGEST_STALL = 2000, 31_000
 _MAX_NODES, _MAX_CHILDREN = 3, 8
@@ -62,7 +63,12 @@ def suspects(failed: Trial) -> Iterator[Trial]:
         brief = tuple(replace(each, duration=_SHORT_STALL) for each in alone.schedule)
         yield replace(alone, schedule=brief, load_duration=expected_end(brief) + _TAIL)
     yield alone
-    if (episode := alone.episode) and episode.repeats == 1 and is_repeatable(alone.base):
+    if (
+        (episode := alone.episode)
+        and episode.repeats == 1
+        and is_repeatable(alone.base)
+        and not episode.incident.blows[0].outlasts_load
+    ):
         # A race needs several chances, and a pool may lose one connection each time.
         yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
     if failed.earlier[1:]:
@@ -121,6 +127,8 @@ class _Staging:
     def _schedule(self, node: str) -> Schedule:
         """Return nothing unless the model allows every fault that the incident depends on."""
         schedule: Schedule = ()
+        if self.incident is incidents.NAME_MOVES:
+            return self._move_name(node)
         for blow in self.incident.blows:
             models = self._callers if blow.hits_callers else [self.victim]
             faults = tuple(filter(None, (self._fault(blow, each, node) for each in models)))
@@ -129,9 +137,25 @@ class _Staging:
             schedule += faults
         return schedule
 
+    def _move_name(self, node: str) -> Schedule:
+        """Only equal nodes can replace each other. A name that follows a role moves by itself."""
+        model = self.victim
+        can_stop = "restart" in model.usable_kinds and model.max_down and model.nodes[1:]
+        is_allowed = self._fault(self.incident.blows[0], model, node) and can_stop
+        if model.roles or not (is_allowed and model.movable_names):
+            return ()
+        alias, index = model.movable_names[0]
+        old, new = name(model.nodes[index]), name(model.nodes[index - 1])
+        text = n.Text(GENERATED, (alias,))
+        faults = (
+            n.Fault(GENERATED, "stop", (old,), duration=_FOR_GOOD),
+            n.Fault(GENERATED, "move_name", (new,), pattern=text, duration=_FOR_GOOD),
+        )
+        return tuple(ScheduledFault(_LEAD, 0, (each,)) for each in faults)
+
     def _fault(self, blow: Blow, model: FaultModel, node: str) -> ScheduledFault | None:
         for kind in blow.kinds:
-            # An unclaimed fault is tried for its own sake, and never stands in for another.
+            # An unclaimed fault is tried for its own sake, and never replaces another.
             widened = model.with_kind(kind) if len(blow.kinds) == 1 else model
             extras = (model.tolerated.kinds & INCIDENT_KINDS) | model.unclaimed_in_incidents
             if kind in self.unsupported or kind not in widened.usable_kinds | extras:
@@ -179,7 +203,7 @@ class _Staging:
                 GENERATED, kind, (), n.Links(GENERATED, "of", cluster), duration(blow.delay)
             )
         return n.Fault(
-            GENERATED, kind, (target,), duration=name("good") if blow.outlasts_load else None
+            GENERATED, kind, (target,), duration=_FOR_GOOD if blow.outlasts_load else None
         )
 
     # --- the statements around them ---------------------------------------------------------------

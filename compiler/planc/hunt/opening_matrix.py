@@ -82,7 +82,8 @@ class Matrix:
 
 def _text(results: Sequence[Round]) -> str:
     """Describe the worst result of a cluster's nodes and base scenarios."""
-    worst = min((e.outcome for e in results), key=list(Outcome).index, default=Outcome.NO_TARGET)
+    outcomes = {each.outcome for each in results}
+    worst = next((each for each in Outcome if each in outcomes), Outcome.NO_TARGET)
     if worst is Outcome.PASSED:
         return f"{max(each.recovery for each in results):.1f} s"
     return worst.value

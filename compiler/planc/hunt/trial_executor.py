@@ -116,8 +116,8 @@ class LocalTrialExecutor:
         if trial.exploration is not None:
             return self._explore(trial, plan, request, folder / "points.json", cancel)
         if trial.episode is not None and (trial.earlier or self.backend != "sim"):
-            last_round = [0, *round_ends(plan)[:-1]][-1]
-            request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
+            quick_until = [0, *round_ends(plan)[:-1]][-1]
+            request = replace(request, stop_at=ANY_CHECK, quick_until=quick_until)
         elif trial.reports_rounds:
             request = replace(request, quick_until=0)
         elif trial.earlier:

@@ -22,6 +22,7 @@ DESCRIPTIONS = {
     "fail_fsync": "a failed sync",
     "cut_silently": "a connection that dies silently",
     "cut_mid_reply": "a reply that is cut short",
+    "move_name": "a name that moves",
     "hang_up": "a caller that hangs up",
     "crash_child": "the death of a child process",
 }

@@ -86,6 +86,12 @@ START_ALONE = Incident(
     _DEPENDENCY,
     (Blow(_AWAY, 4000), Blow(("crash", "restart"), 100, at=500, hits_callers=True)),
 )
+NAME_MOVES = Incident(
+    "moves its name to another node",
+    _DEPENDENCY,
+    (Blow(("move_name",), outlasts_load=True),),
+)
+"""The node that had the name stops, as when a host is replaced."""
 
 OPENING = (
     STALL,
@@ -117,6 +123,7 @@ OPENING = (
 
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
+    NAME_MOVES,
     Incident("restarts often while idle", _DEPENDENCY, _RESTARTS, is_idle=True),
     *(
         Incident(name, victim, (blow,), repeats=_LEAK_ROUNDS, watches_leaks=True)
@@ -131,4 +138,4 @@ LONG_INCIDENTS = (
     ),
     Incident("goes silent for good", _DEPENDENCY, (Blow(("cut_silently",), outlasts_load=True),)),
 )
-"""These take too long for the opening. They follow it, each on a cluster of its own."""
+"""These take too long for the opening, or change the cluster. Each gets a new one after it."""
