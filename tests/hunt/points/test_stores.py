@@ -44,7 +44,7 @@ def nightly(*values: str) -> object:
         nightly("unlinks_in_stop", "crash", 'crash n1 before it renames "next" stop n1'),
         nightly("unlinks_in_start", "crash", 'before it renames "next" for 50ms start n1'),
         nightly("ignores_errors_in_start", "crash, fill disk", "together { fill disk of n1"),
-        nightly("ignores_errors_in_stop", "crash, fill disk", '"next" stop n1'),
+        nightly("ignores_errors_in_stop", "crash, fill disk", "for 50ms stop n1"),
         nightly("keeps_torn_tail", "lose unsynced", 'with "torn write"'),
     ],
 )

@@ -61,7 +61,7 @@ def fault_text(case: Case) -> str:
     point, trial = case.point, case.trial
     # The rest of the load would overwrite what was lost, so the node stays down until it ends.
     stays_down = trial.kind in HEALED_BY_START and point.phase not in (None, Phase.START)
-    lasts = FAULTS[trial.kind].lasts and not stays_down and point.phase is not Phase.STOP
+    lasts = FAULTS[trial.kind].lasts and not stays_down
     words = [
         plain_fault(trial.kind, trial.target, outcome=trial.partial, pattern=trial.files),
         f"{trial.moment} {'it' if point.node == trial.target else point.node} {point.verb}",

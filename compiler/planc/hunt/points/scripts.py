@@ -19,6 +19,7 @@ from planc.hunt.points.subjects import Subject
 from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.syntax import nodes as n
 from planc_runtime.results.failure_points import (
+    DOWNTIME,
     WINDOW,
     Assignment,
     Exploration,
@@ -226,8 +227,11 @@ class Scripts:
         elif phase is Phase.START:
             after = [*self._before_stop(), f"stop {node}", _start_under(case)]
         elif phase is Phase.STOP:
-            cut = [plain_fault(trial.restart, node)] if trial.restart == "lose_unsynced" else []
-            return [], [*self._before_stop(), fault_text(case), f"stop {node}", *cut, "heal all"]
+            after = [*self._before_stop(), fault_text(case), f"stop {node}"]
+            # The disk must work again before the node starts.
+            after += [f"wait {2000 * DOWNTIME:.0f}ms"] if trial.restart else []
+            after += [plain_fault(trial.restart, node)] if trial.restart == "lose_unsynced" else []
+            return [], [*after, "heal all"]
         elif phase is Phase.AFTER_LOAD:
             after = [f"over {2 * WINDOW}s {{\n{fault_text(case)}\n}}"]
         elif not subject.is_first_start:
