@@ -111,7 +111,7 @@ class Scripts:
         cases = (case, *recipe.earlier)
         faults = [(each.trial.kind, each.trial.target, fault_text(each)) for each in cases]
         script = FaultScript(*map(parts.parse, lines))
-        return self._scripted(script, self._load_of(case), faults, known, seed)
+        return self._scripted(script, self._load_of(recipe), faults, known, seed)
 
     def _scripted(
         self,
@@ -208,14 +208,16 @@ class Scripts:
 
     # --- the fault, and what brings its damage to light -------------------------------------------
 
-    def _load_of(self, case: Case) -> Load:
-        point = case.point
+    def _load_of(self, recipe: Recipe) -> Load:
+        case, point = recipe.case, recipe.case.point
         if point.phase is None:
             return self.parts.operation
         load = self.parts.load(_LONGEST_LOAD)
         if load.seconds is None or point.phase not in (Phase.FIRST_LOAD, Phase.LOAD):
             return load
-        seconds = math.ceil(2 * (point.seconds * _MARGIN + _FIRST_LOAD)) / 2
+        # Without the first load, a threshold is reached that much later.
+        expected = point.seconds + (0 if recipe.age else _FIRST_LOAD)
+        seconds = math.ceil(2 * (expected * _MARGIN + _FIRST_LOAD)) / 2
         return replace(load, seconds=seconds * max(1, case.trial.attempts))
 
     def _fault(self, case: Case) -> tuple[list[str], list[str]]:

@@ -133,7 +133,10 @@ class TrialLoop(Explorer):
             siblings = [each for each in state.trials if each.point == trial.point]
             misses = sum(e.attempts for e in siblings if e.outcome is TrialOutcome.NOT_TRIED)
             has_come = any(each.outcome is TrialOutcome.PASSED for each in siblings)
-            if trial.attempts >= _ATTEMPTS or (misses >= _ATTEMPTS and not has_come):
+            point = state.points[trial.point]
+            # A compaction has fallen into one trace. The trials of the whole load can reach it.
+            enough = 1 if point.is_rare and not point.verb.is_message else _ATTEMPTS
+            if trial.attempts >= _ATTEMPTS or (misses >= enough and not has_come):
                 for each in (trial,) if has_come else siblings:
                     if each.outcome is TrialOutcome.NOT_TRIED:
                         each.outcome = TrialOutcome.NOT_REACHED
