@@ -78,6 +78,7 @@ ELSEWHERE = {
     "byzantine faults": "nodes with hooks: plans/faults",
     "faults of pods": "pods: plans/kubernetes",
     "roll out": "pods: plans/kubernetes",
+    "move alias": "a name that nodes look up: tests/lifecycle/test_moving_names.py",
     "inject": "nodes with hooks: tests/external",
     "abort when": "it ends a scenario: tests/lifecycle/test_abort.py",
     "generated values": "a service that takes orders: plans/gateway, plans/models",

@@ -13,7 +13,7 @@ from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
 class ReplyCuts:
     def __init__(self, bridge: Bridge, steering: Steering, silent_cuts: SilentCuts) -> None:
         self._bridge, self._steering, self._silent_cuts = bridge, steering, silent_cuts
-        self._faults: dict[int, tuple[list[PortLink], str]] = {}
+        self._faults: dict[int, tuple[Sequence[PortLink], str]] = {}
         self._begun = 0
 
     def begin(self, fault: int, links: Sequence[PortLink], seed: str) -> None:
