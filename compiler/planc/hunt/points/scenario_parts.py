@@ -165,7 +165,7 @@ class ScenarioParts:
                     yield self._workload("some", each, _SOME)
         # Another write would replace the value that may have been lost.
         if subject.warm_up.verb not in ("write", *READING_VERBS):
-            yield replace(self._warm_up)
+            yield replace(self.warm_up)
 
     def waits_for(self, node: str) -> bool:
         names = {node, self._subject.model_of(node).cluster}

@@ -58,10 +58,10 @@ class Scripts:
     def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
         """Return the run that traces the subject unless it is known, and continues its trials."""
         subject, parts = self._subject, self.parts
-        before = (*parts.parse(self._before_loop(is_traced=subject.is_load)), parts.warm_up)
+        before = parts.parse(self._before_loop(is_traced=subject.is_load))
         # The hunt limits the run itself.
         settings = (*subject.base.settings, *parts.parse(["timeout 24h"]))
-        base = replace(parts.base(before, parts.operation), settings=settings)
+        base = replace(parts.base([*before, parts.warm_up], parts.operation), settings=settings)
         assignment = Assignment(
             loop_line=0,
             workload=parts.operation.workloads[0].id,

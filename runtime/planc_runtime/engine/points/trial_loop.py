@@ -102,8 +102,10 @@ class TrialLoop(Explorer):
         """Stop before the first trial of a stock server, so that other subjects can go first."""
         state = self._state
         has_own = bool(self._traces) or any(not e.rank.is_stock for e in state.untried_in_loop)
+        # A cluster that is slow to start and to age would otherwise get one trial in each turn.
+        seconds = max(state.assignment.seconds, 2 * (time.perf_counter() - self._started))
         for count in range(_TRIALS_PER_CLUSTER):
-            is_late = time.perf_counter() - self._started > state.assignment.seconds
+            is_late = time.perf_counter() - self._started > seconds
             due = [each for each in state.untried_in_loop if not (has_own and each.rank.is_stock)]
             if not due or (is_late and count):
                 return
