@@ -158,7 +158,11 @@ class _Confirmation:
                 result = self._attempt(candidate, self._store.unsaved(candidate))
                 if result.verdict in UNFINISHED:
                     self._is_cut_short = not (has_failed or failures)
-                    yield "It was not replayed, because the hunt ended."
+                    yield (
+                        "It failed again on a new cluster, and then the hunt ended."
+                        if has_failed
+                        else "The hunt ended before a new cluster had repeated it."
+                    )
                     yield from _describe_logs(seen)
                     return
                 if not (same := [e for e in result.violations if e.shows(self._violation)]):

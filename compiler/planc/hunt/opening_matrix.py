@@ -33,10 +33,10 @@ class Matrix:
     pace: float = 1.0
     """The wall-clock time that the episodes took for each planned second."""
 
-    def missing(self) -> list[Cell]:
-        """Return the episodes of the opening that have not run."""
+    def missing(self, *, late: bool = False) -> list[Cell]:
+        """Return the episodes that have not run, of the opening or of those after it."""
         untried = (each for each in self.cells if each.result.outcome is Outcome.NOT_TRIED)
-        return [each for each in untried if not each.episode.is_late]
+        return [each for each in untried if each.episode.is_late == late]
 
     @property
     def is_clean(self) -> bool:

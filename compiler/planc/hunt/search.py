@@ -196,6 +196,8 @@ class Search:
         if reached is None:
             is_probe = result.verdict == "skipped"
             self._record(trial, result, RunPurpose.CALIBRATION if is_probe else RunPurpose.REPLAY)
+            if result.is_overloaded:
+                self._unresolved.add("repeated", trial, result.reason, result.folder)
         elif result.verdict != NOT_STARTED and (result.violations or not self._is_satisfied):
             if result.verdict == "passed" and not (
                 self.budget.deterministic or self.budget.slowest

@@ -103,6 +103,8 @@ def summary_lines(
 
 
 def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
+    if late := len(stats.opening.missing(late=True)):
+        yield f"not tried after the opening: {plural(late, 'longer incident')}"
     if not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
     yield progress_line(stats)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from planc.cli.console import colored
 from planc.hunt.finding_store import Finding
+from planc.hunt.plurals import plural
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import progress_line
 
@@ -25,10 +26,17 @@ class HuntProgress:
     def tick(self, stats: HuntStats) -> None:
         if (now := time.monotonic()) >= self._next_update:
             self._next_update = now + (_TERMINAL_INTERVAL if self._interactive else _LOG_INTERVAL)
+            # The opening reports only when its first cluster ends.
+            incidents = 0 if stats.runs else len(stats.opening.missing())
+            line = (
+                f"the opening runs {plural(incidents, 'incident')}"
+                if incidents
+                else progress_line(stats)
+            )
             if self._interactive:
-                print(_CLEAR_LINE + progress_line(stats), end="", flush=True)
+                print(_CLEAR_LINE + line, end="", flush=True)
             else:
-                print(progress_line(stats), flush=True)
+                print(line, flush=True)
 
     def found(self, finding: Finding, report: Path | None) -> None:
         self.clear()

@@ -45,15 +45,18 @@ class QuickChecks(Interpreter):
                 if self._is_quick_at(line):
                     return None
                 break
-            if now() >= deadline or self._is_hopeless(line, verdict):
+            if self._is_over(since, deadline) or self._is_hopeless(line, verdict):
                 break
-            await asyncio.sleep(min(pause, deadline - now()))
+            await asyncio.sleep(min(pause, deadline - now()) if now() < deadline else pause)
             self._waited_until = now()
             pause = min(2 * pause, _LONGEST_PAUSE)
         verdict = self._at_bound(verdict, since)
         return self._recorder.record_expectation(
             location, f"expect {describe(expectation)}", verdict
         )
+
+    def _is_over(self, since: float, deadline: float) -> bool:
+        return self._context.now() >= deadline
 
     def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
         return self._cross_service_checks.unless_overloaded(verdict, since)
