@@ -112,7 +112,7 @@ def test_a_finding_keeps_only_the_earlier_faults_that_it_needs() -> None:
 
     [finding] = hunt(Executor(lambda batch: len(batch) == 3, alone), Stage.POINTS).findings
     assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, False, True]
-    assert "run customers" not in finding.plan.text
+    assert "run customers for 2s" not in finding.plan.text
 
 
 def test_a_late_violation_is_blamed_on_the_trial_that_caused_it() -> None:

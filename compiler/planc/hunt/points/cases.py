@@ -51,6 +51,13 @@ class Recipe:
     """Whether more operations and a restart follow. They show the damage of a bad repair, such as
     records behind a torn one."""
 
+    @property
+    def can_pass(self) -> bool:
+        """Each trial overwrites the keys of the one before. Without older data, no check could then
+        tell that the first fault has lost nothing, and the plan would be inconclusive after a fix.
+        """
+        return not self.earlier or self.age > Age.NEW
+
 
 def plain_fault(kind: str, node: str, **texts: str) -> str:
     slots = {"nodes": node} | {slot: f'"{text}"' for slot, text in texts.items() if text}

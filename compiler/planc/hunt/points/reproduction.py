@@ -65,7 +65,7 @@ class Reproduction:
         return found
 
     def _attempt(self, recipe: Recipe) -> Reproduced | None:
-        if self.is_cut_short or recipe in self._passed:
+        if self.is_cut_short or recipe in self._passed or not recipe.can_pass:
             return None
         result = self._run(trial := self._plan(recipe))
         has_failed = result.violations and not result.has_missed_fault
@@ -100,6 +100,6 @@ def _suspects(batch: Sequence[Case], rounds: int) -> Iterator[Recipe]:
         # A plan cannot tell a marked step from the poll before it.
         yield Recipe(last.at_occurrence(last.point.occurrence + 1))
     yield Recipe(last, Age.RESTARTED)
-    yield Recipe(last, earlier=tuple(batch[-2:-1]), restarts_again=True)
+    yield Recipe(last, Age.RESTARTED, earlier=tuple(batch[-2:-1]), restarts_again=True)
     yield Recipe(last, Age.LOADED, restarts_again=True)
     yield whole_batch(batch, rounds)
