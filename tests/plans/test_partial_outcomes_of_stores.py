@@ -62,12 +62,6 @@ client maintenance over sql "psycopg" on port sql {
 cluster db {
   nodes 1 of postgres
 }
-workload checkpoints on db {
-  client maintenance
-  clients 1
-  mix checkpoint 100%
-  operations 1
-}
 """
 # With so many keys, a later write rarely hides the loss of an earlier one.
 WRITES = """
@@ -80,10 +74,15 @@ workload writes on db {
   operations 6
 }
 """
+WRITING = "run writes {\nFAULT\n}"
+CHECKPOINT = """together {
+  FAULT
+  expect call maintenance.checkpoint() on db has outcome != ""  # Any outcome is right.
+}"""
 EVERY_OUTCOME = [(kind, each) for kind in OUTCOMES for each in OUTCOMES[kind]]
 Place = tuple[str, str, int]
-"""The workload, the file and the occurrence of the step at which a fault comes."""
-EVERY_SYNC: list[Place] = [("writes", "*", occurrence) for occurrence in range(1, 6)]
+"""The block around a fault, and the file and the occurrence of its step."""
+EVERY_SYNC: list[Place] = [(WRITING, "*", occurrence) for occurrence in range(1, 6)]
 """SQLite's commit with a rollback journal has five syncs."""
 
 
@@ -93,9 +92,9 @@ def faults(kind: str, outcome: str, places: list[Place]) -> list[str]:
     )
     verb, ready = "writes" if kind == "fill_disk" else "syncs", "wait until ready(n1) within 60s"
     lines = []
-    for load, file, occurrence in places:
+    for cause, file, occurrence in places:
         step = f'before it {verb} "{file}" occurrence {occurrence}'
-        lines += [f"run {load} {{", f"{fault} {step} for 100ms", "}"]
+        lines.append(cause.replace("FAULT", f"{fault} {step} for 100ms"))
         if kind != "lose_unsynced":
             # Only a power cut shows what an error has kept from the disk.
             lines += ['lose unsynced writes of n1 with "random"', "start n1"]
@@ -143,7 +142,7 @@ def sqlite(folder: Path, journal: str) -> str:
 
 
 def test_sqlite_in_the_middle_of_a_commit(tmp_path: Path) -> None:
-    steps = [line for each in EVERY_OUTCOME for line in faults(*each, [("writes", "db", 1)])]
+    steps = [line for each in EVERY_OUTCOME for line in faults(*each, [(WRITING, "db", 1)])]
     found, output = verdicts(tmp_path, sqlite(tmp_path, "delete"), [scenario("all", steps)])
     assert found == ["passed"], output
 
@@ -165,8 +164,8 @@ def test_sqlite_without_a_journal_fails_only_if_a_write_is_torn(tmp_path: Path) 
 
 @pytest.mark.nightly
 def test_postgres(tmp_path: Path) -> None:
-    commits = [("writes", "pg/pg_wal/*", occurrence) for occurrence in (1, 2, 3)]
-    checkpoints = [("checkpoints", "pg/base/*/*", 1), ("checkpoints", "pg_control", 1)]
+    commits = [(WRITING, "pg/pg_wal/*", occurrence) for occurrence in (1, 2, 3)]
+    checkpoints = [(CHECKPOINT, "pg/base/*/*", 1), (CHECKPOINT, "pg_control", 1)]
     assert_loses_nothing(tmp_path, POSTGRES, commits + checkpoints)
 
 
