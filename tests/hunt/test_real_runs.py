@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import subprocess
 import sys
@@ -163,3 +164,12 @@ def test_two_interrupts_leave_the_failure_as_a_plan(write) -> None:
         output = hunt.communicate()[0]
     assert hunt.returncode == 1, output
     assert "shrunk, because the hunt ended" in findings()[0].read_text()
+
+
+def test_the_matrix_has_the_time_that_a_service_takes_to_recover(write, planc: Planc) -> None:
+    write("invariant eventually within 9s call c.ping() on db has value")
+    done = planc("hunt", "--runs", "1", "--seed", "1", "-n", "1")
+    assert done.status == 0, done.out
+    # Only db is checked, and it is warm 3 s of simulated time after each start.
+    assert re.search(r"(?m)^recovery time .* back +front$", done.out), done.out
+    assert re.search(r"(?m)^restarts +3\.[012] s +0\.0 s$", done.out), done.out

@@ -24,6 +24,7 @@ class Outcome(Enum):
     FAILED = "FAILED"
     INCONCLUSIVE = "inconclusive"
     NOT_TRIED = "not tried"
+    INDETERMINATE = "indeterminate"
     PASSED = "passed"
     NO_EFFECT = "no effect"
     UNSUPPORTED = "unsupported"
@@ -75,6 +76,7 @@ def read_rounds(
         Outcome.INCONCLUSIVE: rounds_of(
             each.line for each in undecided_in_rounds(summary) if each.result != "failed"
         ),
+        Outcome.INDETERMINATE: rounds_of(e.line for e in faults if e.hold == "indeterminate"),
         Outcome.PASSED: rounds_of(
             e.line for e in faults if e.hold == "installed" and (e.met != 0 or e.kind in DOWN_KINDS)
         ),

@@ -152,7 +152,7 @@ def read_trial_result(
     elif verdict == "failed":
         # A step such as a call has failed, so the checks after it were not evaluated.
         verdict = "inconclusive"
-    elif verdict == "inconclusive" and only_idle_faults and _was_tested(summary):
+    elif verdict == "inconclusive" and only_idle_faults and _was_tested(trial, summary):
         # A triggered fault is the whole point of its trial.
         verdict = "passed" if trial.script is None else verdict
     reason = outcome.because
@@ -285,9 +285,10 @@ def _is_harmless(reason: Reason, plan: PlanFile) -> bool:
     return reason.kind in _IDLE_FAULTS
 
 
-def _was_tested(summary: ScenarioSummary) -> bool:
-    """Return whether a run reached its end and injected a fault."""
-    return not summary.not_reached and any(fault.hold == "installed" for fault in summary.faults)
+def _was_tested(trial: Trial, summary: ScenarioSummary) -> bool:
+    """Return whether a run reached its end and injected a fault. An episode reports that itself."""
+    is_injected = trial.reports_rounds or any(fault.hold == "installed" for fault in summary.faults)
+    return is_injected and not summary.not_reached
 
 
 def _lines_with_checks(plan: PlanFile) -> set[str]:
