@@ -153,7 +153,7 @@ def test_a_fix_that_interprets_a_word_is_only_suggested(guess: str, tmp_path: Pa
     [
         "retry 3 times",
         "change the password",
-        "move the leader to n3",
+        "relocate the leader to n3",
         "increase replicas to 5",
         "expect at most 3 retries",
         "expect disk usage of n1 < 80%",
