@@ -12,7 +12,7 @@ SOFT_NAMES = kinds(
     "CALL HTTP EXEC PYTHON HISTORY NO SOME MEAN MAX MIN ERROR SEND SHARE MEMORY OPEN INCREASE RATE"
     " REACHED CHILD"
 )
-"""Keywords that start an expectation or a target and are names elsewhere. See the rule `soft_name`."""
+"""Keywords that start an expectation or a target and are names elsewhere. See `soft_name`."""
 
 REQUIREMENT_ID = r"\w+(?:[-./:]\w+)*(?:#\d+)?|#\d+(?![ \t]*\w)"
 """An ID that needs no quotes after `covers`. Before further words, `#1` starts a comment."""

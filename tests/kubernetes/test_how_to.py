@@ -62,5 +62,5 @@ def test_a_hunt_runs_its_schedules_in_one_runner_pod(
     assert outcome.status == 0, outcome.output
     assert outcome.output.count("the runner pod is in") == 1
     assert "2 schedules" in outcome.output
-    assert "not injected: slow disk: the backend `kubernetes` lacks it" in outcome.output
+    assert "not injected, because the backend lacks them: " in outcome.output
     assert "simulated" not in outcome.output

@@ -28,6 +28,8 @@ _IDLE_TAIL = 3500
 """The time in which a service reconnects by itself, before a request could make it do so."""
 _REPLICA_TAIL = 3000
 """A replicated cluster must have recovered before its next node goes down."""
+_WITH_DESCRIPTORS = ("local", "docker")
+"""The backends on which planc can count the open files of any node."""
 _FOR_GOOD = name("good")
 _MORE_CHANCES = 4
 _SHORT_STALL, _LONGEST_STALL = 2000, 31_000
@@ -35,14 +37,14 @@ _MAX_NODES, _MAX_CHILDREN = 3, 8
 """The number of nodes of one cluster, and of children of one node, that go down in turn."""
 
 
-def episodes(base: BaseScenario, unsupported: Collection[str], *, is_real: bool) -> Iterator[Trial]:
+def episodes(base: BaseScenario, unsupported: Collection[str], backend: str) -> Iterator[Trial]:
     """Yield a trial without a seed for each episode, in the order in which they should run."""
     models = sorted((e for e in base.fault_models if e.nodes), key=lambda each: each.is_stock)
     for incident in (*incidents.OPENING, *incidents.LONG_INCIDENTS):
         has_more_loads = incident.is_idle or incident.repeats > 1
         is_possible = is_repeatable(base) or not has_more_loads
-        # A simulated node has no descriptors of its own.
-        for model in models if is_possible and (is_real or not incident.watches_leaks) else ():
+        is_possible &= backend in _WITH_DESCRIPTORS or not incident.watches_leaks
+        for model in models if is_possible else ():
             yield from _Staging(base, incident, model, unsupported).trials()
 
 

@@ -30,17 +30,17 @@ _ATTEMPTS = 2
 
 class OpeningStage:
     def __init__(
-        self, bases: Sequence[BaseScenario], generator: TrialGenerator, seed: int, *, is_real: bool
+        self, bases: Sequence[BaseScenario], generator: TrialGenerator, seed: int, backend: str
     ) -> None:
         self.matrix = Matrix()
-        self._is_real = is_real
+        self._is_real = backend != "sim"
         self._waiting: list[Batch] = []
         self._active: list[Batch] = []
         self._spent = self._planned = 0.0
         self._lock = threading.Lock()
         for base in map(_without_idle_waits, distinct_loads(bases)):
             random = Random(f"{seed}/opening/{base.location}")
-            fixed = episodes(base, generator.unsupported, is_real=is_real)
+            fixed = episodes(base, generator.unsupported, backend)
             cells = [
                 Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode
             ]

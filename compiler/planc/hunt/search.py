@@ -85,7 +85,7 @@ class Search:
         self._triage = Triage(confirmer, self.stats, self._unresolved)
         self._order = ScheduleOrder(bases, self.generator, seed, self.budget)
         opened = bases if Stage.OPENING in stages else ()
-        self._opening = OpeningStage(opened, self.generator, seed, is_real=not deterministic)
+        self._opening = OpeningStage(opened, self.generator, seed, executor.backend)
         self.stats.opening = self._opening.matrix
         self.stats.only_points = Stage.SCHEDULES not in stages
         subjects = subjects_of(bases, lacking) if Stage.POINTS in stages else []
