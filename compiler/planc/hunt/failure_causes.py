@@ -39,6 +39,7 @@ _EFFECTS = {
     "cut_silently": (_LOST, "delay", "silence"),
     # In an incident, this only prepares a reset.
     "isolate": (),
+    "partition_one_way": ("lost reply",),
     "start": (),
 }
 """An episode has one cause, so episodes are distinguished more finely than random schedules."""

@@ -15,6 +15,7 @@ from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.lost_files import describe_lost_files
 from planc.hunt.opening import suspects
 from planc.hunt.parameter_variation import with_planned_clients
+from planc.hunt.plurals import plural
 from planc.hunt.shrinker import isolate_faults, shrink
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
@@ -42,6 +43,7 @@ _NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
 _EPISODE_FAILURES = 2
+_FIXED_COST = 5
 _PASSING_SHARE = 0.3
 _NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
@@ -150,38 +152,38 @@ class _Confirmation:
     def _isolate_episode(self, draft: Finding) -> Iterator[str]:
         """Find the shortest part of an opening that fails twice in a row on new clusters."""
         original, seen = self._original
-        has_failed = False
+        best: list[bool] = []
         for candidate in suspects(original):
             # An episode that was the first of its cluster has failed on a new one already.
-            failures = int(candidate == original and not original.earlier)
-            while failures < _EPISODE_FAILURES:
-                result = self._attempt(candidate, self._store.unsaved(candidate))
-                if result.verdict in UNFINISHED:
-                    self._is_cut_short = not (has_failed or failures)
-                    yield (
-                        "It failed again on a new cluster, and then the hunt ended."
-                        if has_failed
-                        else "The hunt ended before a new cluster had repeated it."
-                    )
-                    yield from _describe_logs(seen)
-                    return
-                if not (same := [e for e in result.violations if e.shows(self._violation)]):
+            outcomes = [True] if candidate == original and not original.earlier else []
+            best = best if any(best) else outcomes
+            while all(outcomes) and len(outcomes) < _EPISODE_FAILURES:
+                if (result := self._run_as_finding(candidate)).verdict in UNFINISHED:
+                    self._is_cut_short = not any(best)
                     break
-                failures += 1
-                if failures == _EPISODE_FAILURES or not has_failed:
-                    self._trial, self._result, self._violation = candidate, result, same[0]
-                    self._consequences, has_failed = result.violations, True
+                same = next((e for e in result.violations if e.shows(self._violation)), None)
+                if same is not None and (outcomes or not any(best)):
+                    self._trial, self._result, self._violation = candidate, result, same
+                    self._consequences, self._is_cut_short, best = (
+                        result.violations,
+                        False,
+                        outcomes,
+                    )
                     self._store.save(self._format([_NOT_CONTROLLED], path=draft.plan.path))
-            else:
-                if not self._confirmer.deterministic:
-                    yield f"It failed in {failures} of {failures} runs."
-                return
-        yield (
-            "It failed in 1 of 2 runs."
-            if has_failed
-            else "It failed once, but not on a new cluster."
-        )
-        yield from _describe_logs(seen)
+                outcomes.append(same is not None)
+            if sum(best) == _EPISODE_FAILURES:
+                break
+        if not any(best):
+            again = (
+                "the hunt ended before it was repeated"
+                if self._is_cut_short
+                else "not on a new cluster"
+            )
+            yield f"It failed once, but {again}."
+        elif not (all(best) and self._confirmer.deterministic):
+            yield f"It failed in {sum(best)} of {plural(len(best), 'run')}."
+        if sum(best) < _EPISODE_FAILURES:
+            yield from _describe_logs(seen)
 
     # --- shrinking --------------------------------------------------------------------------------
 
@@ -245,7 +247,9 @@ class _Confirmation:
         # A failure at a step is slow because its check waits in vain. Its controls are not.
         share = _PASSING_SHARE if self._is_triggered and trial != self._trial else 1.0
         if trial.episode is not None:
-            share = (1 + len(trial.earlier)) / (1 + len(self._trial.earlier))
+            # The start and the bound of the failed check take longer than an episode.
+            share = (_FIXED_COST + len(trial.earlier)) / (_FIXED_COST + len(self._trial.earlier))
+            share *= 1.0 if trial.schedule else _PASSING_SHARE
         if not self._confirmer.has_time(self._result.seconds * (share + reserve)):
             return TrialResult(NOT_STARTED)
         try:

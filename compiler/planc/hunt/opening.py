@@ -54,7 +54,8 @@ def hurried(trial: Trial) -> Trial:
     if spare < _LEAD - _SHORT_LEAD or trial.load_duration is None:
         return trial
     schedule = tuple(replace(each, at=each.at - spare) for each in trial.schedule)
-    return replace(trial, schedule=schedule, load_duration=trial.load_duration - spare)
+    end = max(expected_end(schedule) + _TAIL // 2, _SHORT_LEAD + _TAIL)
+    return replace(trial, schedule=schedule, load_duration=min(trial.load_duration - spare, end))
 
 
 def suspects(failed: Trial) -> Iterator[Trial]:
@@ -197,9 +198,9 @@ class _Staging:
 
     def _statement(self, kind: str, blow: Blow, target: n.Expr) -> n.Fault:
         cluster = name(self.victim.cluster)
-        if kind == "partition":
+        if kind in ("partition", "partition_one_way"):
             callers = group(*(name(each.cluster) for each in self._callers))
-            return n.Fault(GENERATED, kind, (callers, cluster))
+            return n.Fault(GENERATED, kind, (cluster, callers))
         if blow.delay:
             return n.Fault(
                 GENERATED, kind, (), n.Links(GENERATED, "of", cluster), duration(blow.delay)

@@ -99,6 +99,12 @@ OPENING = (
     Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 3000),)),
     RESET,
     Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
+    # The requests take effect, so a caller that retries them applies them twice.
+    Incident(
+        "loses its replies",
+        _DEPENDENCY,
+        (Blow(("partition_one_way",), 1200), Blow(("cut",), at=1000)),
+    ),
     RESTART,
     CHILD_DEATH,
     Incident(
@@ -130,6 +136,7 @@ LONG_INCIDENTS = (
         for name, victim, blow in (
             ("has callers that often hang up", Victim.CALLED, Blow(("hang_up",), 1000)),
             ("often resets its connections", _DEPENDENCY, Blow(("cut",))),
+            ("often cuts its replies short", _DEPENDENCY, Blow(("cut_mid_reply",), 1500)),
             ("often stalls", _DEPENDENCY, Blow(_STALLED, 3000)),
         )
     ),
