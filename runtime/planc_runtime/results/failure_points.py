@@ -133,6 +133,8 @@ class Assignment(Record):
     """The workload that sends the one operation."""
     sequel: str
     """The workload that follows a disk error. It is this one, or the one before it."""
+    load: list[str] = Field(default_factory=list)
+    """The workloads of the plan's own load, which precedes the loop."""
     recovering: str = ""
     """The node whose recovery after the operation is explored, instead of the operation."""
     is_first_start: bool = False
@@ -205,6 +207,6 @@ def restart_kind(allowed: Collection[str]) -> str:
 
 
 def doubt_about(faults: Iterable[FaultSummary]) -> str:
-    """Return why a trial with these faults proves nothing although its checks held, or ""."""
+    """Return why a trial with these faults is inconclusive although its checks held, or ""."""
     doubtful = (each for each in faults if each.hold == "indeterminate")
     return next((f"its fault was {each.hold.value}: {each.proof}" for each in doubtful), "")

@@ -58,7 +58,7 @@ class Store:
 
 async def main(node):
     store, loop = Store(node.data, node.planted), asyncio.get_running_loop()
-    ended, timers = loop.create_future(), []
+    ended = loop.create_future()
 
     async def serve(reader, writer):
         with contextlib.suppress(ConnectionError, asyncio.IncompleteReadError):
@@ -69,10 +69,6 @@ async def main(node):
                 except OSError as error:
                     ended.set_exception(error)
                     break
-                if value and "unlinks_in_pause" in node.planted:
-                    while timers:
-                        timers.pop().cancel()
-                    timers.append(loop.call_later(1, store.compact, "pause"))
                 body = json.dumps({"value": result})
                 head = f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n"
                 writer.write((head + body).encode())

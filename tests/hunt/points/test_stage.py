@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,9 @@ from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.coverage import PointCoverage
 from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
+from planc.hunt.points.stage import PointsStage
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.points.turns import PointsTurns
 from planc.hunt.search import Search, Stage
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import exit_status
@@ -75,14 +79,14 @@ def crash(point: int, outcome: Outcome = Outcome.NOT_TRIED) -> PointTrial:
     return PointTrial(point=point, kind="crash", moment="before", target="db", outcome=outcome)
 
 
-def hunt(executor: Executor, *stages: Stage, runs: int | None = None) -> HuntStats:
+def hunt(executor: Executor, *stages: Stage) -> HuntStats:
     project = Project.find()
     bases, store = (
         load_base_scenarios(project, ["plans/shop.plan"]),
         FindingStore(project, None, ""),
     )
     search = Search(
-        bases, executor, store, 1, None, (), Budget(runs), UnresolvedSchedules(Path("kept")), stages
+        bases, executor, store, 1, None, (), Budget(), UnresolvedSchedules(Path("kept")), stages
     )
     return search.run(1, lambda _: None, lambda _: None)
 
@@ -134,14 +138,15 @@ def test_damage_that_only_the_next_crash_reveals_is_found_with_a_second_crash() 
     assert (outcomes(stats), len(stats.findings)) == (["failed", "passed", "passed"], 1)
 
 
-@pytest.mark.parametrize("has_point", [True, False])
-def test_a_failure_of_the_opening_waits_for_a_point_that_explains_it(has_point: bool) -> None:
-    def alone(text: str) -> bool:
-        return "crash db for 500ms" in text or (has_point and 'writes "b"' in text)
+def test_the_failure_of_a_schedule_waits_while_a_point_may_explain_it() -> None:
+    [base] = load_base_scenarios(Project.find(), ["plans/shop.plan"])
+    run = partial(Executor(lambda _: False, lambda _: False).run, finding=None, cancel=None)
+    stage = PointsStage(subjects_of([base], ())[:1], run, 1, None, UnresolvedSchedules())
+    turns, failure = PointsTurns(stage, None, Budget(), None), (Trial(base, (), 1, 1), FAILED)
 
-    executor = Executor(lambda batch: has_point and batch[-1].point == 1, alone)
-    [finding] = hunt(executor, *Stage, runs=4).findings
-    assert ('before it writes "b"' in finding.plan.text) == has_point
+    assert (turns.hold(failure), turns.release(is_ending=False)) == (True, [])
+    assert turns.explore() == (True, None)
+    assert turns.release(is_ending=False) == [failure]
 
 
 def test_an_indeterminate_power_cut_is_no_pass() -> None:

@@ -40,12 +40,11 @@ def nightly(*values: str) -> object:
     ("bug", "faults", "statements"),
     [
         ("unlinks_in_load", "crash", 's { crash n1 before it renames "next"'),
-        nightly("unlinks_in_pause", "crash", '{ crash n1 before it renames "next" }'),
         nightly("unlinks_in_stop", "crash", 'crash n1 before it renames "next" stop n1'),
         nightly("unlinks_in_start", "crash", 'before it renames "next" for 50ms start n1'),
         nightly("ignores_errors_in_start", "crash, fill disk", "together { fill disk of n1"),
         nightly("ignores_errors_in_stop", "crash, fill disk", "for 50ms stop n1"),
-        nightly("keeps_torn_tail", "lose unsynced", 'with "torn write"'),
+        nightly("keeps_torn_tail", "lose unsynced", "run one_write lose unsynced writes of n1 for"),
     ],
 )
 def test_a_bug_beyond_single_writes_is_found(

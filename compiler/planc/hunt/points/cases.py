@@ -17,12 +17,15 @@ from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.io_steps import Moment
 
 FOR = f"for {DOWNTIME * 1000:.0f}ms"
+_EARLY = 0.5
+"""The seconds of a load in which no write may have been acknowledged yet."""
 
 
 @dataclass(frozen=True, eq=False)
 class Case:
     point: Point
     trial: PointTrial
+    is_first_start: bool = False
 
     def at_occurrence(self, occurrence: int) -> Case:
         return replace(self, point=self.point.model_copy(update={"occurrence": occurrence}))
@@ -53,9 +56,12 @@ class Recipe:
 
     @property
     def can_pass(self) -> bool:
-        """Each trial overwrites the keys of the one before. Without older data, no check could then
-        tell that the first fault has lost nothing, and the plan would be inconclusive after a fix.
-        """
+        """Whether the plan has data at risk. Otherwise it would be inconclusive after a fix."""
+        point = self.case.point
+        is_early = point.phase is Phase.LOAD and self.age is Age.NEW and point.seconds < _EARLY
+        if is_early or self.case.is_first_start or point.phase is Phase.FIRST_LOAD:
+            return self.restarts_again
+        # Each trial overwrites the keys of the one before.
         return not self.earlier or self.age > Age.NEW
 
 

@@ -59,7 +59,10 @@ class Reproduction:
             fails(replace(found.recipe, rounds=0))
             any(fails(replace(found.recipe, age=each)) for each in Age if each < found.recipe.age)
         case = found.recipe.case
-        if case.point.phase is Phase.LOAD and case.point.occurrence > 1:
+        # A node can exit before it has acknowledged anything, but it cannot lose data then.
+        check = found.result.violations[0].check
+        has_data = found.recipe.age > Age.NEW or (check is not None and is_history_check(check))
+        if case.point.phase is Phase.LOAD and case.point.occurrence > 1 and has_data:
             # The first occurrence is the surest to come again, also after a fix.
             fails(replace(found.recipe, case=case.at_occurrence(1)))
         return found

@@ -66,6 +66,7 @@ class Scripts:
             loop_line=0,
             workload=parts.operation.workloads[0].id,
             sequel=self._sequel.workloads[0].id,
+            load=[each.id.rpartition(".")[2] for each in subject.base.target_load.workloads],
             recovering=subject.recovering,
             is_first_start=subject.is_first_start,
             is_load=subject.is_load,

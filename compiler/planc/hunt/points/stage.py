@@ -176,7 +176,9 @@ class PointsStage:
         last.outcome = TrialOutcome.INCONCLUSIVE
         search = Reproduction(lambda each: scripts.single(each, known, job.seed), self._run)
         if found := search.find(batch, known.rounds):
-            last.outcome = TrialOutcome.NOT_TRIED
+            # The last trial was also the second restart of the one before it.
+            for each in trials[-2:] if found.recipe.restarts_again else [last]:
+                each.outcome = TrialOutcome.NOT_TRIED
             return self._accept(job, known, found)
         why = f"and {HUNT_ENDED}" if search.is_cut_short else "but not on a new cluster"
         whole = scripts.single(whole_batch(batch, known.rounds), known, job.seed)
@@ -216,9 +218,8 @@ class PointsStage:
         known, scripts = job.coverage.exploration, self._scripts(job)
         assert known is not None
         attempt.attempts += 1
-        recipe = Recipe(
-            Case(known.points[attempt.point], attempt), scripts.age, restarts_again=True
-        )
+        case = Case(known.points[attempt.point], attempt, job.subject.is_first_start)
+        recipe = Recipe(case, scripts.age, restarts_again=True)
         result = self._run(trial := scripts.single(recipe, known, job.seed))
         if result.violations:
             kept = self._unresolved.add("failed", trial, describe(result), result.folder)

@@ -174,7 +174,9 @@ class TrialLoop(Explorer):
         """A trial on its own ends with this check. Here it precedes the next iteration."""
         if self._has_new_iteration:
             self._has_new_iteration = False
-            await self._recovery.check(only_proven=True)
+            # The plan's load would overwrite the old data, and its compactions undo a bad repair.
+            ignored = frozenset(self._state.assignment.load)
+            await replace(self._recovery, ignored=ignored).check(only_proven=True)
         async with run as block:
             yield block
 

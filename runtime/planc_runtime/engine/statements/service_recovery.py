@@ -52,6 +52,8 @@ class ServiceRecovery:
     waiter: StartWaiter
     blocks: BlockRunner
     sources: SourceReader
+    ignored: frozenset[str] = frozenset()
+    """The names of the workloads that must not be repeated."""
 
     @property
     def is_all_working(self) -> bool:
@@ -135,7 +137,8 @@ class ServiceRecovery:
 
         With `proven`, it must have worked before that time.
         """
-        loads = {each.name: each for each in self.phases.workloads if self._reaches_server(each)}
+        wanted = (each for each in self.phases.workloads if each.name not in self.ignored)
+        loads = {each.name: each for each in wanted if self._reaches_server(each)}
         last: dict[object, tuple[Workload, Operation]] = {}
         before, after = set[object](), set[object]()
         for each in self.oplog.history:
