@@ -10,6 +10,7 @@ from tests.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
+from planc.hunt.opening_rounds import undecided_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Search
 from planc.hunt.summary import exit_status, markdown_report, terminal_summary
@@ -19,6 +20,7 @@ from planc.hunt.trial_executor import compile_plan
 from planc.hunt.trial_result import TrialResult
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 
 PLAN = """plan "p"
 use "planc/redis" as r
@@ -176,3 +178,29 @@ def test_an_alias_moves_away_from_a_node_that_stops():
         plan = PlanFile("plans/trial.plan", print_plan(each))
         compile_plan(Project.find(), plan, Path("test_it.py").absolute())
     assert 'stop db1 for good at 1s move alias "writer" to db2' in " ".join(plan.text.split())
+
+
+def test_a_finding_leaves_time_for_a_stop_and_uses_the_services_of_its_plan():
+    [finding] = hunt(lambda e: failed() if place(e) == "web restarts" else PASSED)[0].findings
+    assert "run traffic for 12s" in finding.plan.text
+    assert 'use "plans/p.plan"' in finding.plan.text
+    assert "service api" not in finding.plan.text
+
+
+@pytest.mark.parametrize(
+    ("results", "undecided"),
+    [
+        ("flows_stopped check pass", []),
+        ("flows_stopped flows_stopped pass", [0]),
+        ("vacuous pass vacuous", [2]),
+        ("overload pass", [0]),
+    ],
+)
+def test_only_a_load_that_was_too_short_is_made_up_for(results, undecided):
+    summary = ScenarioSummary(plan="p", source="p", title="t", test="t")
+    for kind in results.split():
+        result = (
+            {"result": "passed"} if kind == "pass" else {"result": "inconclusive", "kind": kind}
+        )
+        summary.expectations.append(ExpectationSummary(line="p.plan:3", text="x", **result))
+    assert [*undecided_in_rounds(summary)] == undecided

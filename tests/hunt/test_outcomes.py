@@ -388,7 +388,7 @@ def test_every_check_is_either_in_the_trial_or_explained(declared: bool) -> None
         [line] = (each for each in lines if words in each)
         assert line.startswith("  checked:" if is_checked else "  not checked:"), line
         assert (words in " ".join(text.split())) == is_checked
-    assert any("not used: it has no `run`" in line for line in lines)
+    assert any("not used: it reaches no `run`" in line for line in lines)
     assert ("faults for store: crash, pause, with 3 down (declared)" in lines) == declared
 
 

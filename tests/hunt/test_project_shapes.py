@@ -187,7 +187,7 @@ def test_a_finding_names_every_cluster_and_node(tmp_path: Path, shape: str) -> N
 @pytest.mark.parametrize("shape", ["second use", "aliased stack", "variables of an episode"])
 def test_the_opening_compiles(tmp_path: Path, shape: str) -> None:
     project, base, expected = bases_of(tmp_path, **SHAPES[shape])
-    *earlier, last = episodes(base, (), is_real=True)
+    *earlier, last = episodes(base, (), "local")
 
     text = print_plan(replace(last, earlier=tuple(earlier)))
 

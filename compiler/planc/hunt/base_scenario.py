@@ -91,6 +91,7 @@ class BaseScenario:
     """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()
     """The parameters of all services in the project."""
+    has_flow_checks: bool = False
     has_faults: bool = False
     """Whether the original scenario injects faults."""
     planned_workloads: tuple[n.Workload, ...] = ()
@@ -116,7 +117,7 @@ class BaseScenario:
 
     @property
     def has_checks(self) -> bool:
-        return bool(self.invariants) or any(
+        return bool(self.invariants or self.has_flow_checks) or any(
             isinstance(each, CHECKS) for each in walk(tuple(self.step_nodes()))
         )
 

@@ -14,7 +14,7 @@ from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load, Step
 from planc.hunt.case_expansion import expand_cases
-from planc.hunt.check_selection import explain_checks
+from planc.hunt.check_selection import explain_checks, explain_flow_checks
 from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
 from planc.hunt.compose_stacks import with_compose_links
@@ -229,6 +229,7 @@ class _PlanLoader:
         sources = {path: self._facts.sources[path] for path in paths}
         kept = [e for s in steps.steps for e in (s.invariants if isinstance(s, Load) else (s,))]
         notes = explain_checks(node, (*invariants, *kept), SyntaxPrinter(sources), has_faults)
+        flow_notes = tuple(explain_flow_checks(plan, workloads))
         models = build_fault_models(plan, scenario, self._facts.tested_faults, self._config)
         models = names.fault_models(with_compose_links(models, self._file), [*always, *retaining])
         operations = tuple(sent_operations(self._facts.build, plan, target, names.translate))
@@ -271,7 +272,8 @@ class _PlanLoader:
             sources=sources,
             has_faults=has_faults,
             planned_workloads=tuple(e for e in declarations if isinstance(e, n.Workload)),
-            notes=tuple(notes),
+            notes=(*notes, *flow_notes),
+            has_flow_checks=bool(flow_notes),
             operations=operations,
             declared_names=frozenset(
                 filter(

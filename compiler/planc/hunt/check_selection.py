@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from planc import model as m
 from planc.hunt.statement_filter import is_cross_service_check, is_declared, is_history_check
 from planc.hunt.syntax_node_helpers import CHECKS, GENERATED, is_fault, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -20,6 +21,16 @@ class CheckNote:
     text: str
     is_checked: bool
     reason: str
+
+
+def explain_flow_checks(plan: m.Plan, workloads: Iterable[m.Workload]) -> Iterator[CheckNote]:
+    """Yield a note for each flow with an `expect` that the workloads send."""
+    for workload in workloads:
+        client = plan.declaration(workload.client.key)
+        for each in client.operations if isinstance(client, m.Client) else ():
+            is_sent = not workload.mix or dict(workload.mix).get(each.name)
+            if is_sent and any(isinstance(part, m.FlowExpect) for part in m.walk(each)):
+                yield CheckNote(f"{client.name}.{each.name}", True, "each `expect` of this flow")
 
 
 def explain_checks(

@@ -33,6 +33,7 @@ DOWN_KINDS = ("crash", "restart", "lose_unsynced", "stop")
 """Faults in which a node loses its memory."""
 MIN_RECOVERY_SECONDS = 30.0
 """The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
+_USUAL_GRACE = 10.0
 _MIN_TIME_SCALE, _MAX_TIME_SCALE = 0.1, 10.0
 """The range in seconds in which a plan's duration may be a timeout that faults must exceed."""
 
@@ -81,6 +82,8 @@ class FaultModel:
     """The same for those that only the incidents of the opening have."""
     recovery_seconds: float = MIN_RECOVERY_SECONDS
     """The time in which a node must be ready again."""
+    stop_seconds: float = _USUAL_GRACE
+    """The time that a node may take to stop."""
     is_called: bool = False
     """Whether the scenario's workloads call it."""
     call_timeout: float = 0.0
@@ -180,6 +183,7 @@ def build_fault_models(
             recovery_seconds=max(
                 [MIN_RECOVERY_SECONDS, *(each.ready.within for each in services if each.ready)]
             ),
+            stop_seconds=max((e.stop and e.stop.kill_after) or _USUAL_GRACE for e in services),
             is_called=bool(callers),
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
             may_listen=any(e.ports or e.image or e.compose for e in services),

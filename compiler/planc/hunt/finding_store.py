@@ -78,7 +78,9 @@ class FindingStore:
 
         With `own`, those of this store are included.
         """
-        libraries = {bundled_libraries.written(use.path) for use in trial.base.uses[:1]}
+        libraries = {bundled_libraries.written(use.path) for use in trial.base.uses[:1]} - {
+            trial.base.plan
+        }
         with self._lock:
             paths = set(self._folder_for(trial).glob("*.plan")) - (set() if own else self._written)
         for plan, tree in map(self._read, sorted(paths)):
@@ -86,7 +88,7 @@ class FindingStore:
             # The comment is wrapped at arbitrary points, so white space is ignored.
             comments = "".join(each.text.removeprefix("#") for each in tree.comments)
             recorded = "".join(comments.split()).startswith("".join(_headline(violation).split()))
-            if recorded and libraries <= used:
+            if recorded and (libraries <= used or trial.base.plan in used):
                 yield plan, tree
 
     def reserve_path(

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc.hunt.fault_schedule import Schedule, ScheduledFault, expected_end
+from planc.hunt.fault_schedule import Schedule, ScheduledFault, expected_end, round_up_to_seconds
 from planc.hunt.shared_clusters import is_repeatable
 from planc.hunt.syntax_node_helpers import GENERATED, call, duration, group, name
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -60,7 +60,7 @@ def hurried(trial: Trial) -> Trial:
 
 def suspects(failed: Trial) -> Iterator[Trial]:
     """Yield the parts of a cluster's episodes that may explain a failure in the last one."""
-    alone = replace(failed, earlier=())
+    alone = _with_time_to_stop(replace(failed, earlier=()))
     if alone.episode and alone.episode.incident is incidents.STALL and is_repeatable(alone.base):
         # A shorter stall makes a quicker test, which fewer other bugs can fail.
         brief = tuple(replace(each, duration=_SHORT_STALL) for each in alone.schedule)
@@ -76,8 +76,21 @@ def suspects(failed: Trial) -> Iterator[Trial]:
         yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
     if failed.earlier[1:]:
         yield replace(failed, earlier=failed.earlier[-1:])
-    if failed.earlier:
+    if failed != alone:
         yield failed
+
+
+def _with_time_to_stop(trial: Trial) -> Trial:
+    """A regression test is inconclusive if its load ends while a node is still stopping."""
+    episode, fault = trial.episode, trial.schedule[0].statements[0]
+    if not (episode and trial.load_duration and isinstance(fault, n.Fault)):
+        return trial
+    if episode.incident.is_idle or fault.kind not in ("restart", "crash_child"):
+        return trial
+    victim = next(each for each in trial.base.fault_models if each.cluster == episode.victim)
+    is_quick = victim.is_stock or fault.kind == "crash_child"
+    extra = _TAIL if is_quick else round(victim.stop_seconds * 1000)
+    return replace(trial, load_duration=round_up_to_seconds(trial.load_duration + extra))
 
 
 def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
@@ -157,7 +170,8 @@ class _Staging:
         return tuple(ScheduledFault(_LEAD, 0, (each,)) for each in faults)
 
     def _fault(self, blow: Blow, model: FaultModel, node: str) -> ScheduledFault | None:
-        for kind in blow.kinds:
+        # A service that is slow to stop would not be away before the load ends.
+        for kind in sorted(blow.kinds, key=lambda each: model.is_stock or each != "crash"):
             # An unclaimed fault is tried for its own sake, and never replaces another.
             widened = model.with_kind(kind) if len(blow.kinds) == 1 else model
             extras = (model.tolerated.kinds & INCIDENT_KINDS) | model.unclaimed_in_incidents

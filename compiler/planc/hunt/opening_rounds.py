@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
@@ -16,6 +16,8 @@ from planc.syntax import parse
 from planc_runtime.results.events import Event, RoundEvent
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
+
+_OF_SHORT_LOADS = (ResultKind.CHECK, ResultKind.FLOWS_STOPPED)
 
 
 class Outcome(Enum):
@@ -46,17 +48,26 @@ def round_ends(plan: PlanFile) -> list[int]:
     return [each.span.line for each in scenario.body if isinstance(each, n.Heal)]
 
 
-def undecided_in_rounds(summary: ScenarioSummary) -> list[ExpectationSummary]:
-    """Return the checks that did not pass. Each round checks the whole history, so a pass makes up
-    for an earlier round in which the history was too short.
+def undecided_in_rounds(summary: ScenarioSummary) -> dict[int, ExpectationSummary]:
+    """Return the results that did not pass, by their position.
+
+    Each round checks the whole history, so a pass makes up for an earlier history that was too
+    short. The `expect` of a flow is judged after each load, which may end before the recovery.
     """
-    passed, undecided = set[str](), []
-    for each in reversed(summary.expectations):
+    passed, undecided = set[str](), {}
+    passes_next: set[str] = set()
+    for position, each in reversed(list(enumerate(summary.expectations))):
+        is_early = each.kind in _OF_SHORT_LOADS and each.line in passes_next
+        is_thin = each.kind is ResultKind.VACUOUS and each.text in passed
         if each.result == "passed":
             passed.add(each.text)
-        elif each.kind is not ResultKind.VACUOUS or each.text not in passed:
-            undecided.append(each)
-    return undecided[::-1]
+            passes_next.add(each.line)
+        elif each.result == "failed" or not (is_early or is_thin):
+            undecided[position] = each
+        elif each.kind is ResultKind.FLOWS_STOPPED:
+            # Flows that stop in two loads in a row show lasting damage.
+            passes_next.discard(each.line)
+    return dict(sorted(undecided.items()))
 
 
 def read_rounds(
@@ -73,9 +84,11 @@ def read_rounds(
 
     faults = summary.faults
     candidates = {
-        Outcome.INCONCLUSIVE: rounds_of(
-            each.line for each in undecided_in_rounds(summary) if each.result != "failed"
-        ),
+        Outcome.INCONCLUSIVE: {
+            bisect_right(finished, position, key=lambda each: each.checks)
+            for position, each in undecided_in_rounds(summary).items()
+            if each.result != "failed"
+        },
         Outcome.INDETERMINATE: rounds_of(e.line for e in faults if e.hold == "indeterminate"),
         Outcome.PASSED: rounds_of(
             e.line for e in faults if e.hold == "installed" and (e.met != 0 or e.kind in DOWN_KINDS)

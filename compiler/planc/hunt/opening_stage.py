@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from random import Random
 
-from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario import BaseScenario, LibraryUse
 from planc.hunt.opening import distinct_loads, episodes
 from planc.hunt.opening_matrix import Cell, Matrix
 from planc.hunt.opening_rounds import Outcome, Round
@@ -38,7 +38,7 @@ class OpeningStage:
         self._active: list[Batch] = []
         self._spent = self._planned = 0.0
         self._lock = threading.Lock()
-        for base in map(_without_idle_waits, distinct_loads(bases)):
+        for base in (_using_its_plan(_without_idle_waits(e)) for e in distinct_loads(bases)):
             random = Random(f"{seed}/opening/{base.location}")
             fixed = episodes(base, generator.unsupported, backend)
             cells = [
@@ -141,6 +141,14 @@ def _joined(cells: Batch) -> Trial:
     return replace(
         cells[-1].trial, earlier=tuple(e.trial for e in cells[:-1]), seed=cells[0].trial.seed
     )
+
+
+def _using_its_plan(base: BaseScenario) -> BaseScenario:
+    """Name a plan's services instead of copying them, so that a fix there reaches its findings."""
+    if not any(isinstance(each, n.Service) for each in base.declarations):
+        return base
+    own = LibraryUse(base.plan, None, frozenset(), is_required=True)
+    return replace(base, uses=(*base.uses, own), declarations=())
 
 
 def _without_idle_waits(base: BaseScenario) -> BaseScenario:

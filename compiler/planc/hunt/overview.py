@@ -24,7 +24,7 @@ def overview_lines(
             yield f"  {label} `{note.text}` ({note.reason})"
     for location, reason in unused.items():
         yield f"{location}: not used: {reason}"
-    yield "every run also checks that it ends, and that no node exits unless it is `mortal`"
+    yield "every run also checks that it ends, that requests work again, and that no node exits"
     models = tuple(
         replace(
             model,

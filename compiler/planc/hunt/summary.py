@@ -104,9 +104,9 @@ def summary_lines(
 
 def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     if late := len(stats.opening.missing(late=True)):
-        yield f"not tried after the opening: {plural(late, 'longer incident')}"
+        yield f"not tried: {plural(late, 'longer incident')}, which the report names"
     if not any(base.has_checks for base in bases):
-        yield "these scenarios have no invariants, so the hunt checked only for unexpected exits"
+        yield "these scenarios have no invariants, so the hunt checked only that the services recover"
     yield progress_line(stats)
     yield from _outcome_lines(stats)
 

@@ -144,7 +144,7 @@ def read_trial_result(
     violations = _violations(trial, summary, plan) if verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]
     has_excuse = bool(summary.reasons or undecided)
-    undecided = undecided_in_rounds(summary) if trial.reports_rounds else undecided
+    undecided = [*undecided_in_rounds(summary).values()] if trial.reports_rounds else undecided
     doubts = [each for each in summary.reasons if not _is_harmless(each, plan)]
     only_idle_faults = has_excuse and not doubts and not undecided
     if violations:

@@ -130,6 +130,12 @@ OPENING = (
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
     NAME_MOVES,
+    # Each cut blocks only the threads or the slots of a pool that have a connection then.
+    Incident(
+        "goes silent for good",
+        _DEPENDENCY,
+        tuple(Blow(("cut_silently",), at=2000 * number, outlasts_load=True) for number in range(6)),
+    ),
     Incident("restarts often while idle", _DEPENDENCY, _RESTARTS, is_idle=True),
     *(
         Incident(name, victim, (blow,), repeats=_LEAK_ROUNDS, watches_leaks=True)
@@ -143,6 +149,5 @@ LONG_INCIDENTS = (
     Incident(
         "is away for 35 s while idle", _DEPENDENCY, (Blow(_AWAY, 35_000, at=500),), is_idle=True
     ),
-    Incident("goes silent for good", _DEPENDENCY, (Blow(("cut_silently",), outlasts_load=True),)),
 )
 """These take too long for the opening, or change the cluster. Each gets a new one after it."""

@@ -59,6 +59,8 @@ class RoundEvent(Event):
 
     recovery: float
     """The seconds from its last heal until the system worked again."""
+    checks: int
+    """The number of results of expectations so far."""
 
 
 def read_events(folder: Path) -> Iterator[Event]:
@@ -110,6 +112,6 @@ def _parse(line: str) -> Event:
         case "workload":
             return WorkloadEvent(kind, t, get("name", ""), get("phase", ""))
         case "round":
-            return RoundEvent(kind, t, float(values["recovery"]))
+            return RoundEvent(kind, t, float(values["recovery"]), int(values["checks"]))
         case _:
             return Event(kind, t)

@@ -43,7 +43,9 @@ class RoundChecks(QuickChecks):
             return
         if any(each.kind is ResultKind.OVERLOAD for each in results):
             raise Inconclusive("it is unknown whether the cluster has recovered")
-        self._recorder.emit("round", recovery=self._recovery.seconds_taken(self._waited_until))
+        self._recorder.emit(
+            "round", checks=len(results), recovery=self._recovery.seconds_taken(self._waited_until)
+        )
 
     def _is_over(self, since: float, deadline: float) -> bool:
         """A busy host gets the time that it has lost, so that a violation needs no excuse."""
