@@ -246,7 +246,7 @@ class _Staging:
         return hurried(trial) if is_loop else trial
 
     def _before(self) -> Iterator[str]:
-        if self.incident.is_idle:
+        if self.incident.is_idle or self.incident is incidents.CHILD_DEATH:
             yield self._load(_LEAD)
         if self.incident is incidents.CHILD_DEATH:
             children = f"children({self.victim.nodes[0]})"

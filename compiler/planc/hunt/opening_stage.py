@@ -87,16 +87,16 @@ class OpeningStage:
             last = min(len(result.rounds), len(batch) - 1)
             self._measure(batch[: last + 1], result)
             trial = _joined(batch[: last + 1])
-            if result.verdict in (*UNFINISHED, "passed") or result.is_aborted:
+            # A cluster that does not start will not do so for the next episode either.
+            has_not_started = result.verdict in ("error", "skipped") and not result.fault_count
+            if result.verdict in (*UNFINISHED, "passed") or result.is_aborted or has_not_started:
                 return trial
             if result.violations:
                 batch[last].result = Round(Outcome.FAILED)
             elif len(result.rounds) < len(batch):
                 batch[last].result = Round(Outcome.INCONCLUSIVE)
             is_repeated = self._repeat_undecided(batch[: last + 1], result)
-            # A cluster that does not start will not do so for the next episode either.
-            if result.verdict not in ("error", "skipped") or result.fault_count:
-                self._continue_with(batch[last + 1 :])
+            self._continue_with(batch[last + 1 :])
             return None if is_repeated and not result.violations else trial
 
     def _drop(self, batch: Batch, kind: str) -> bool:

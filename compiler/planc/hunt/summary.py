@@ -22,7 +22,7 @@ _WITHOUT_VERDICT = {
     "error": "could not run",
     "skipped": "skipped",
 }
-_WIDTH = 120
+_WIDTH = 130
 _INCOMPLETE = "the hunt is inconclusive, because not every point was tried with every check"
 _CONCLUSIONS = {
     CLEAN: "nothing was found",
@@ -72,7 +72,8 @@ def progress_line(stats: HuntStats) -> str:
 
 def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     """Yield what fits on one screen. The report has the whole lines, and the lists."""
-    yield from stats.opening.terminal_lines()
+    if exit_status(stats) != CANNOT_RUN:
+        yield from stats.opening.terminal_lines()
     lines = [each.statement() for each in stats.points]
     if lines and not stats.only_points:
         complete = sum(each.is_complete for each in stats.points)
@@ -106,7 +107,7 @@ def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[
     if late := len(stats.opening.missing(late=True)):
         yield f"not tried: {plural(late, 'longer incident')}, which the report names"
     if not any(base.has_checks for base in bases):
-        yield "these scenarios have no invariants, so the hunt checked only that the services recover"
+        yield "these scenarios have no invariants, so the hunt checked only for recovery"
     yield progress_line(stats)
     yield from _outcome_lines(stats)
 
