@@ -86,4 +86,4 @@ def _text(results: Sequence[Round]) -> str:
     worst = next((each for each in Outcome if each in outcomes), Outcome.NO_TARGET)
     if worst is Outcome.PASSED:
         return f"{max(each.recovery for each in results):.1f} s"
-    return worst.value
+    return str(worst.value)

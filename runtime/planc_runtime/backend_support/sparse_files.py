@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+import sys
 from collections.abc import Iterator
 
 PAGE = 4096
@@ -61,6 +62,6 @@ def nonzero_chunks(descriptor: int, low: int, high: int) -> Iterator[tuple[int, 
         else:
             zeros_from = None
             yield start, chunk
-    if zeros_from is not None and hasattr(os, "posix_fadvise"):
+    if zeros_from is not None and sys.platform == "linux":
         # Preallocated space counts as data while it is cached, and each pass reads further ahead.
         os.posix_fadvise(descriptor, zeros_from, high - zeros_from, os.POSIX_FADV_DONTNEED)
