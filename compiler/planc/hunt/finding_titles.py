@@ -64,7 +64,8 @@ def _occasion(trial: Trial, printer: SyntaxPrinter) -> str:
     episode = trial.episode
     # A control may have put a milder fault in the place of the incident's.
     if episode is not None and faults[-1].kind in episode.incident.blows[-1].kinds:
-        return f"when {episode.victim} {episode.incident.name}"
+        history = " after other incidents" if trial.earlier else ""
+        return f"when {episode.victim} {episode.incident.name}{history}"
     kinds = dict.fromkeys(_FAULTS.get(each.kind, each.kind.replace("_", " ")) for each in faults)
     text = f"despite {' and '.join(kinds)}"
     if (step := faults[0].trigger) is not None:

@@ -76,11 +76,13 @@ class OpeningStage:
 
     def finish(self, batch: Batch, result: TrialResult) -> Trial | None:
         """Record a run and queue what it has left. Return the part of it that has run, or None if
-        the run does not count because another one replaces it.
+        the run does not count, because another one replaces it or it was optional.
         """
         with self._lock:
             self._active.remove(batch)
             if result.verdict == "skipped" and self._drop(batch, result.unsupported_fault):
+                return None
+            if result.verdict in UNFINISHED and batch[0].episode.is_late:
                 return None
             for cell, done in zip(batch, result.rounds, strict=False):
                 cell.result = done

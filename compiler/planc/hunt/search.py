@@ -46,6 +46,8 @@ from planc_vocabulary.result_kinds import ResultKind
 
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
+_HEAD_START = 50.0
+"""Seconds in which the opening has the host to itself, and finds the simpler form of a bug."""
 _IDLE_POLL = 0.1
 _USUAL_WINDOW = 6.0
 """The seconds by which a random schedule exceeds a cluster's first and last episode."""
@@ -167,16 +169,22 @@ class Search:
         return not (self._executor.stops or is_spent) and self._has_time(0.0)
 
     def _run_long_incident(self) -> bool:
-        def fits(cell: Cell) -> bool:
-            pace = self.stats.opening.pace if self.budget.deterministic else 1.0
-            return self._has_time(cell.planned_seconds * pace + self.budget.slowest)
+        budget = self.budget
 
-        is_due = not self._opening.clusters_needed
-        return (
-            is_due
-            and not self.budget.is_in_last_stage(self._order.generated)
-            and self._run_episodes(fits)
-        )
+        def fits(cell: Cell) -> bool:
+            pace = self.stats.opening.pace if budget.deterministic else 1.0
+            return self._has_time(cell.planned_seconds * pace)
+
+        if budget.schedules or budget.deterministic:
+            is_due = not (
+                self._opening.clusters_needed or budget.is_in_last_stage(self._order.generated)
+            )
+        else:
+            # They mostly wait, so they need not wait for the end of the opening as well.
+            is_due = (
+                not self._opening.clusters_needed or time.monotonic() > budget.started + _HEAD_START
+            )
+        return is_due and self._run_episodes(fits)
 
     def _run_episodes(self, is_wanted: Callable[[Cell], bool]) -> bool:
         with self._generator_lock:
@@ -200,7 +208,7 @@ class Search:
                 self._unresolved.add("repeated", trial, result.reason, result.folder)
         elif result.verdict != NOT_STARTED and (result.violations or not self._is_satisfied):
             if result.verdict == "passed" and not (
-                self.budget.deterministic or self.budget.slowest
+                self.budget.deterministic or self.budget.slowest or batch[0].episode.is_late
             ):
                 shared = result.rounds[-2].end - result.rounds[0].end if result.rounds[1:] else 0
                 self.budget.record(max(result.seconds - shared, 0) + _USUAL_WINDOW)

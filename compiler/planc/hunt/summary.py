@@ -166,6 +166,10 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
         yield f"{_INCOMPLETE}{advice}"
     elif not (stats.outcomes or stats.only_points) and exit_status(stats) != FINDINGS:
         yield "no schedule has run; allow more time with `--for`"
+    elif exit_status(stats) == INCONCLUSIVE and any(
+        e.count(TrialOutcome.INCONCLUSIVE) for e in stats.points
+    ):
+        yield "the hunt is inconclusive, because a trial at a failure point was; see the report"
     elif conclusion := _CONCLUSIONS.get(exit_status(stats)):
         yield conclusion
 
