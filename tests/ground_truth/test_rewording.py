@@ -76,7 +76,7 @@ def run(scenarios: dict[str, Any], name: str) -> tuple[ScenarioSummary, Path]:
 
 def in_hunt(folder: Path) -> TrialResult:
     base = SimpleNamespace(inferred_checks=())
-    trial: Any = SimpleNamespace(schedule=(), script=None, base=base)
+    trial: Any = SimpleNamespace(schedule=(), script=None, base=base, reports_rounds=False)
     outcome: Any = ScenarioSummary.read(folder)
     return read_trial_result(trial, PlanFile(PLAN, Path(PLAN).read_text()), outcome, folder)
 
