@@ -237,6 +237,7 @@ class _Staging:
             tuple(self._after(is_down=is_down)),
             incident.repeats,
             incident not in incidents.OPENING or (incident.tests_internals and victim.is_stock),
+            (self._load(_LEAD),) if incident.is_idle or incident is incidents.CHILD_DEATH else (),
         )
         kinds = incident.blows[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
@@ -246,8 +247,6 @@ class _Staging:
         return hurried(trial) if is_loop else trial
 
     def _before(self) -> Iterator[str]:
-        if self.incident.is_idle or self.incident is incidents.CHILD_DEATH:
-            yield self._load(_LEAD)
         if self.incident is incidents.CHILD_DEATH:
             children = f"children({self.victim.nodes[0]})"
             yield f"when {children} > 0 {{"

@@ -121,6 +121,8 @@ class _PlanPrinter:
             return
         if self._trial.earlier and trial is not self._trial.earlier[0]:
             trial = hurried(trial)
+        else:
+            yield from episode.warm_up
         load = replace(load, workloads=()) if episode.incident.is_idle else load
         faults = self._load(load, trial.load_duration, trial.schedule)
         lines = (*episode.before, *faults, *episode.after)

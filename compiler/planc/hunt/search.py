@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from dataclasses import replace
 from enum import Enum, auto
+from functools import partial
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
@@ -124,7 +125,10 @@ class Search:
 
         def work(number: int) -> None:
             # The long incidents mostly wait, so half of the workers leave them for later.
-            stages = [self._explore_points, self._run_long_incident][:: -1 if number % 2 else 1]
+            # Only one starts early, or the points would wait behind them on a small host.
+            long = partial(self._run_long_incident, may_start_early=number == 2)
+            stages: list[Callable[[], bool]] = [self._explore_points, long]
+            stages = stages[:: -1 if number % 2 else 1]
             has_run = True
             while has_run:
                 while self._run_episodes(lambda cell: not cell.episode.is_late):
@@ -168,7 +172,7 @@ class Search:
         is_spent = self._order.generated == self.budget.schedules
         return not (self._executor.stops or is_spent) and self._has_time(0.0)
 
-    def _run_long_incident(self) -> bool:
+    def _run_long_incident(self, *, may_start_early: bool) -> bool:
         budget = self.budget
 
         def fits(cell: Cell) -> bool:
@@ -181,8 +185,8 @@ class Search:
             )
         else:
             # They mostly wait, so they need not wait for the end of the opening as well.
-            is_due = (
-                not self._opening.clusters_needed or time.monotonic() > budget.started + _HEAD_START
+            is_due = not self._opening.clusters_needed or (
+                may_start_early and time.monotonic() > budget.started + _HEAD_START
             )
         return is_due and self._run_episodes(fits)
 

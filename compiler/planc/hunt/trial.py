@@ -38,6 +38,8 @@ class Episode:
     repeats: int = 1
     is_late: bool = False
     """Whether it follows the opening."""
+    warm_up: tuple[str, ...] = ()
+    """The load that it needs first, unless another episode precedes it."""
 
 
 @dataclass(frozen=True)

@@ -73,7 +73,7 @@ _RESTARTS = tuple(Blow(_AWAY, 500, at=500 + 4500 * number) for number in range(6
 
 STALL = Incident("stalls", _DEPENDENCY, (Blow(_STALLED, 6000),))
 """It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
-SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 2000, delay=400),))
+SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 1500, delay=400),))
 RESET = Incident(
     "resets its connections", _DEPENDENCY, (Blow(("isolate",), 2000), Blow(("cut",), at=1000))
 )
@@ -96,7 +96,7 @@ NAME_MOVES = Incident(
 OPENING = (
     STALL,
     Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
-    Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 3000),)),
+    Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 2500),)),
     RESET,
     Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
     # The requests take effect, so a caller that retries them applies them twice.
@@ -115,7 +115,7 @@ OPENING = (
     # The former leader keeps its connections, so its callers must notice its new role.
     Incident("replaces a stalled leader", Victim.REPLICATED, (Blow(_STALLED, 8000),)),
     LONG_OUTAGE,
-    Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 1000),)),
+    Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 500),)),
     START_ALONE,
     Incident(
         "loses power",
