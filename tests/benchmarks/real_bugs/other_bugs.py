@@ -183,7 +183,30 @@ def celery_lost_reply(site):
     return within(30, is_done)
 
 
-CASES = (httpcore_stall, uvicorn_workers, celery_silence, celery_lost_reply)
+def sqlalchemy_orphans(site):
+    """The pool replaces silent connections, whose sessions PostgreSQL keeps."""
+    db, web = free_port(), free_port()
+    proxy, programs = Proxy(db), max(Path("/usr/lib/postgresql").glob("*/bin"))
+    site.install("sqlalchemy", {"@db/": f"@{HOST}:{proxy.port}/"})
+    site.folder.chmod(0o777)
+    # PostgreSQL refuses to run as root.
+    user = [] if os.getuid() else ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
+    initdb = [*user, programs / "initdb", "-N", "-U", "postgres", "data"]
+    subprocess.run(initdb, cwd=site.folder, capture_output=True, check=True)
+    site.start(*user, programs / "postgres", "-D", "data", "-h", HOST, "-p", db, "-k", "")
+    query = "select count(*) from pg_stat_activity where application_name = 'app'"
+    psql = ["psql", "-h", HOST, "-p", str(db), "-U", "postgres", "-Atc", query]
+    assert within(30, lambda: not subprocess.run(psql, capture_output=True).returncode)
+    site.uvicorn("app", web)
+    load(web, 2)
+    assert int(subprocess.check_output(psql)) <= 5
+    for _ in range(6):
+        proxy.silent = set(proxy.sockets)
+        load(web, 2)
+    return within(15, lambda: int(subprocess.check_output(psql)) <= 5)
+
+
+CASES = (httpcore_stall, sqlalchemy_orphans, uvicorn_workers, celery_silence, celery_lost_reply)
 
 if __name__ == "__main__":
     for case in (each for each in CASES if each.__name__ in (sys.argv[1:] or [each.__name__])):
