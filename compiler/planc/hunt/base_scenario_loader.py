@@ -27,6 +27,7 @@ from planc.hunt.fault_model import (
     faults_of,
     is_stack,
     services_of,
+    workloads_of,
 )
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.invariant_collector import ServiceInvariants
@@ -223,7 +224,7 @@ class _PlanLoader:
         roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
         declarations = self._needed_declarations(roots)
         services = [*services_of(plan, clusters), *m.upgraded_services(plan, scenario)]
-        workloads = list(_workloads(plan, scenario))
+        workloads = list(workloads_of(plan, scenario))
         header = self._file.tree.header.body if self._file.tree.header else ()
         paths = {each.span.path for each in (node, *invariants)}
         sources = {path: self._facts.sources[path] for path in paths}
@@ -435,10 +436,3 @@ def _final_duration(fault: n.Fault) -> float:
     if fault.duration and fault.every and fault.every.span.start > fault.duration.span.start:
         return 0.0
     return seconds_of(fault.duration) or 0.0
-
-
-def _workloads(plan: m.Plan, scenario: m.Scenario) -> Iterator[m.Workload]:
-    for run in m.walk(scenario):
-        for reference in run.workloads if isinstance(run, m.Run) else ():
-            if isinstance(workload := plan.declaration(reference.key), m.Workload):
-                yield workload

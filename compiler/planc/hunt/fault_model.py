@@ -151,12 +151,7 @@ def build_fault_models(
         for cluster in clusters
     }
     time_scales = _time_scales(plan, scenario, clusters)
-    workloads = [
-        workload
-        for run in m.walk(scenario)
-        for reference in (run.workloads if isinstance(run, m.Run) else ())
-        if isinstance(workload := plan.declaration(reference.key), m.Workload)
-    ]
+    workloads = list(workloads_of(plan, scenario))
     for cluster in clusters:
         callers = [each for each in workloads if each.cluster.key == cluster.key]
         services = list(services_of(plan, [cluster]))
@@ -278,6 +273,13 @@ def services_of(plan: m.Plan, clusters: Iterable[m.Cluster]) -> Iterator[m.Servi
     for key in dict.fromkeys(each.service.key for cluster in clusters for each in cluster.members):
         if isinstance(service := plan.declaration(key), m.Service):
             yield service
+
+
+def workloads_of(plan: m.Plan, scenario: m.Scenario) -> Iterator[m.Workload]:
+    for run in m.walk(scenario):
+        for reference in run.workloads if isinstance(run, m.Run) else ():
+            if isinstance(workload := plan.declaration(reference.key), m.Workload):
+                yield workload
 
 
 def faults_of(plan: m.Plan, scenario: m.Scenario) -> list[m.FaultInjection]:
