@@ -1,4 +1,4 @@
-"""Projects of the releases that print 0.5.0 (commits ab0c5abb, 54ff704f, 17bcff09) keep working.
+"""Projects of the recent releases (commits ab0c5abb, 54ff704f, 17bcff09) keep working.
 
 `third_release/` to `fifth_release/` hold plans, generated modules and stored results as those
 releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
@@ -22,13 +22,7 @@ pytestmark = pytest.mark.process
 MEASURED_IN = "/project"
 
 
-@pytest.fixture(
-    params=[
-        "third_release",
-        pytest.param("fourth_release", marks=pytest.mark.nightly),
-        "fifth_release",
-    ]
-)
+@pytest.fixture(params=["third_release", "fourth_release", "fifth_release"])
 def project(request, tmp_path):
     """A copy of a release's project, without the loads that test_pinned_seeds.py runs."""
     release = Path(__file__).parent / request.param
