@@ -204,3 +204,10 @@ def test_only_a_load_that_was_too_short_is_made_up_for(results, undecided):
         )
         summary.expectations.append(ExpectationSummary(line="p.plan:3", text="x", **result))
     assert [*undecided_in_rounds(summary)] == undecided
+
+
+def test_dependencies_whose_nodes_have_the_same_name_get_a_finding_each():
+    plan = PLAN.replace(" as db1", "").replace(" as cache1", "")
+    broken = {"db stalls", "cache stalls"}
+    stats, _, _ = hunt(lambda e: failed() if place(e) in broken else PASSED, 2, plan=plan)
+    assert {place(each.trial) for each in stats.findings} == broken

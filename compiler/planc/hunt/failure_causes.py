@@ -90,7 +90,7 @@ def effects_in(statements: object, base: BaseScenario, *, is_idle: bool) -> Effe
         for fault in walk(statements)
         if isinstance(fault, n.Fault)
         for model in base.fault_models
-        if words_in(fault) & {each.rpartition(".")[2] for each in (model.cluster, *model.nodes)}
+        if words_in(fault) & {model.cluster.rpartition(".")[2], *model.nodes}
         for effect in _EFFECTS.get(fault.kind, (fault.kind,))
     }
     return frozenset(effects if is_idle or not effects else {*effects, ("load", "")})
