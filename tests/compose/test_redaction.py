@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import base64
+import html
+import itertools
 import json
+import re
 from pathlib import Path
-from urllib.parse import quote
+from urllib.parse import quote, quote_plus
 
+import pytest
 from tests.support.compose_oracle import write_files
 
 from planc_runtime.results.redaction import Redactor
@@ -54,3 +58,32 @@ def test_a_value_of_several_lines_is_redacted_in_a_timed_log(tmp_path: Path) -> 
     (tmp_path / "log.txt").write_text("1.0  first-half\n1.0  second-half\n")
     Redactor(["first-half\nsecond-half"]).folder(tmp_path)
     assert "half" not in (tmp_path / "log.txt").read_text()
+
+
+ENCODERS = (
+    str,
+    quote,
+    quote_plus,
+    html.escape,
+    lambda text: quote(text, safe="/=%"),
+    lambda text: re.sub("%..", lambda found: found[0].lower(), quote(text, safe="+")),
+    lambda text: "".join(f"%{byte:02x}" for byte in text.encode()),
+    lambda text: json.dumps(text)[1:-1].replace("/", "\\/"),
+    lambda text: json.dumps(text)[1:-1].replace("=", "\\u003D").replace("&", "\\u0026"),
+    lambda text: repr(text.encode())[2:-1],
+)
+
+
+@pytest.mark.parametrize("secret", ["madeup+Zq81/token=", "/ö 😀&'\"<x>", "50%41\\n/x&lt;", "a/b="])
+def test_any_nesting_of_encoders_is_redacted(secret: str) -> None:
+    redactor = Redactor([secret])
+    for first, second, third in itertools.product(ENCODERS, repeat=3):
+        form = third(second(first(secret)))
+        masked = "*" * len(form.encode())
+        assert redactor.data(f"%2F?k%3D{form}&n=%20") == f"%2F?k%3D{masked}&n=%20", form
+
+
+def test_a_value_is_found_across_windows_and_when_cut_inside_an_escape(tmp_path: Path) -> None:
+    (log := tmp_path / "log").write_text("-" * (2**20 - 7) + "madeup%2bZq81/t madeup Zq81%2…")
+    Redactor(["madeup+Zq81/t"]).folder(tmp_path)
+    assert log.read_text().lstrip("-") == f"{'*' * 15} {'*' * 11}%2…"

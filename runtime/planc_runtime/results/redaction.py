@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import html
 import json
 import mmap
 import os
@@ -16,13 +15,18 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote, quote_plus
 
-from planc_runtime.interfaces.percent_encoding import ANYWHERE, IN_PATH, IN_QUERY, percent_encode
+from planc_runtime.results.escapes import decodings
 
 _HEAD = 8
 """The length from which a value is also found inside a word, and when it was cut short."""
-_ELLIPSES = ("…".encode(), b"...", b"\\u2026")
+_SHORTEST_DECODED = 4
+_CUT = re.compile(rb"(?:[%\\&][#\w]{0,5})?(?:\xe2\x80\xa6|\.\.\.)")
+"""An ellipsis, which may follow the first half of an escape."""
+_WINDOW = 1 << 20
+"""The bytes that are decoded at a time, because a node's files can be larger than the memory."""
+_MAX_GROWTH = 32
+"""The length that nested escapes give one byte, as far as the overlap of windows allows for it."""
 _WORD = re.compile(rb"\w")
 _OWN_WORD = re.compile("[a-z_-]{1,15}")
 _STRUCTURAL_KEYS = frozenset(
@@ -35,6 +39,7 @@ class Redactor:
     def __init__(self, values: Iterable[str] = ()) -> None:
         self._values: set[str] = set()
         self._by_head: dict[bytes, list[bytes]] = {}
+        self._overlap = 0
         self.add(values)
 
     def add(self, values: Iterable[str]) -> None:
@@ -42,6 +47,7 @@ class Redactor:
         self._values |= new
         for form in {form for value in new for form in _encodings(value)}:
             self._by_head.setdefault(form[:_HEAD], []).append(form)
+            self._overlap = max(self._overlap, _MAX_GROWTH * len(form))
 
     def __bool__(self) -> bool:
         return bool(self._by_head)
@@ -103,47 +109,48 @@ class Redactor:
         return bool(ranges)
 
     def _ranges(self, data: bytes | bytearray | mmap.mmap) -> Iterator[tuple[int, int]]:
+        size = max(_WINDOW, self._overlap)
+        for window in range(0, len(data) if self else 0, size):
+            low = max(window - _MAX_GROWTH, 0)
+            for level in decodings(bytes(data[low : window + size + self._overlap])):
+                for match in self._matches(level.text):
+                    start, end = (low + level.original_offset(each) for each in match)
+                    if window <= start < window + size:
+                        yield start, end
+
+    def _matches(self, text: bytes) -> Iterator[tuple[int, int]]:
         for head, forms in self._by_head.items():
             start = -1
-            while (start := data.find(head, start + 1)) >= 0:
-                if length := max(_matched_length(data, start, form) for form in forms):
+            while (start := text.find(head, start + 1)) >= 0:
+                if length := max(_matched_length(text, start, form) for form in forms):
                     yield start, start + length
 
 
-def _matched_length(data: bytes | bytearray | mmap.mmap, start: int, form: bytes) -> int:
-    found = bytes(data[start : start + len(form)])
-    if found != form:
-        length = next((i for i, byte in enumerate(found) if byte != form[i]), len(found))
-        return (
-            length if bytes(data[start + length : start + length + 6]).startswith(_ELLIPSES) else 0
-        )
+def _matched_length(text: bytes, start: int, form: bytes) -> int:
     end = start + len(form)
-    before, after = bytes(data[max(start - 2, 0) : start]), bytes(data[end : end + 1])
-    before = b"" if before in (b"\\n", b"\\t", b"\\r") else before[-1:]
-    return 0 if len(form) < _HEAD and _WORD.search(before + after) else len(form)
+    if (found := text[start:end]) != form:
+        length = next((i for i, byte in enumerate(found) if byte != form[i]), len(found))
+        return length if _CUT.match(text, start + length) else 0
+    neighbours = text[max(start - 1, 0) : start] + text[end : end + 1]
+    return 0 if len(form) < _HEAD and _WORD.search(neighbours) else len(form)
 
 
 def _encodings(value: str) -> set[bytes]:
-    """Return the forms in which programs commonly write a value."""
+    """Return the forms that a value can have in the `decodings` of a text."""
     data = value.encode("utf-8", "surrogatepass")
-    once = json.dumps(value)[1:-1]
-    texts = (
-        once,
-        json.dumps(once)[1:-1],
-        json.dumps(value, ensure_ascii=False)[1:-1],
+    texts = {
+        value,
+        json.dumps(value)[1:-1],
         repr(value)[1:-1],
-        html.escape(value),
-        once.replace("/", "\\/"),
-        # Python keeps a slash by default, and JavaScript keeps five other characters.
-        *(quote(data, safe=safe) for safe in ("", "/", "!'()*")),
-        *(
-            percent_encode(data.decode(errors="surrogateescape"), safe)
-            for safe in (IN_PATH, IN_QUERY, ANYWHERE)
-        ),
-        quote_plus(data),
         " ".join(value.split()),
         # Timed logs put a time between the lines of a value.
         *(line for line in value.splitlines() if len(line.strip()) >= _HEAD),
-    )
-    encoded = {base64.b64encode(data).rstrip(b"=")} if len(data) >= _HEAD else set()
-    return {data, *encoded, *(text.encode("utf-8", "surrogatepass") for text in texts)}
+        *([base64.b64encode(data).decode().rstrip("=")] if len(data) >= _HEAD else ()),
+    }
+    # A part of the value can look like an escape, and is then decoded with the text around it.
+    return {
+        level.text
+        for text in filter(None, texts)
+        for depth, level in enumerate(decodings(text.encode("utf-8", "surrogatepass")))
+        if not depth or len(level.text) >= _SHORTEST_DECODED
+    }
