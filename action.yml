@@ -172,6 +172,18 @@ runs:
         fi
         exit "$status"
 
+    # Ubuntu 24.04 denies the user namespaces of the test network. GitHub discards its own runners after
+    # the job, but on any other machine the setting would stay, so that is left to its owner.
+    - id: network
+      name: Allow the test network
+      if: ${{ steps.check.outcome == 'success' && !cancelled() && inputs.run == 'true' && inputs.merge == '' && inputs.on != 'sim' }}
+      shell: bash
+      run: |
+        setting=kernel.apparmor_restrict_unprivileged_userns
+        if [ "$(sysctl -n "$setting" 2>/dev/null)" != 1 ]; then exit 0; fi
+        if [ "$RUNNER_ENVIRONMENT" = github-hosted ] && sudo -n sysctl -w "$setting=0"; then exit 0; fi
+        echo "::warning title=planc::this runner restricts user namespaces, so the backend local may lack network faults and node names; run: sudo sysctl -w $setting=0"
+
     - id: run
       name: Run the plans
       if: ${{ steps.check.outcome == 'success' && !cancelled() && inputs.run == 'true' }}

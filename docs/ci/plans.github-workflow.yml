@@ -5,6 +5,7 @@ name: plans
 on: [pull_request]
 
 permissions:
+  actions: read                       # for code scanning in a private repository
   checks: write
   contents: read
   pull-requests: write
@@ -14,6 +15,9 @@ jobs:
   plans:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
+    env:
+      # The token is read-only for a pull request from a fork or from Dependabot.
+      CAN_WRITE: ${{ github.event.pull_request.head.repo.full_name == github.repository && github.actor != 'dependabot[bot]' }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -30,15 +34,17 @@ jobs:
         uses: mikepenz/action-junit-report@v5
         with:
           report_paths: ${{ steps.planc.outputs.reports }}/**/junit.xml
+          annotate_only: ${{ env.CAN_WRITE != 'true' }}
 
-      - if: ${{ !cancelled() && steps.planc.outputs.comment != '' }}
+      - if: ${{ !cancelled() && steps.planc.outputs.comment != '' && env.CAN_WRITE == 'true' }}
         env:
           GH_TOKEN: ${{ github.token }}
           COMMENT: ${{ steps.planc.outputs.comment }}
           NUMBER: ${{ github.event.number }}
         run: gh pr comment "$NUMBER" --edit-last --create-if-none --body-file "$COMMENT"
 
-      - if: ${{ !cancelled() && steps.planc.outputs.sarif != '' }}
+      # If your private repository has code scanning, remove the last condition.
+      - if: ${{ !cancelled() && steps.planc.outputs.sarif != '' && !github.event.repository.private }}
         uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: ${{ steps.planc.outputs.sarif }}

@@ -177,3 +177,24 @@ def test_untrusted_input_is_not_executed(action: Action) -> None:
     for name in ("check", "drift", "run"):
         assert action.run(name).status != 0
     assert not (action.project / "owned").exists()
+
+
+@pytest.mark.parametrize(
+    ("runner", "restricted", "sudo_status", "asks", "warns"),
+    [
+        ("github-hosted", "1", 0, True, False),
+        ("github-hosted", "1", 1, True, True),
+        ("github-hosted", "", 0, False, False),
+        ("self-hosted", "1", 0, False, True),
+    ],
+)
+def test_namespaces_are_allowed_only_on_a_disposable_runner(
+    tmp_path: Path, runner: str, restricted: str, sudo_status: int, asks: bool, warns: bool
+) -> None:
+    (stubs := tmp_path / "stubs.sh").write_text(
+        f'sysctl() {{ echo {restricted}; }}\nsudo() {{ echo "asked $*"; return {sudo_status}; }}\n'
+    )
+    variables = {"BASH_ENV": str(stubs), "RUNNER_ENVIRONMENT": runner}
+    step = Action(tmp_path, tmp_path, environment=variables).run("network")
+    request = "asked -n sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
+    assert (step.status, request in step.out, "::warning" in step.out) == (0, asks, warns)

@@ -8,6 +8,7 @@ after tests/ci/runners/install.
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -29,7 +30,6 @@ ACT = RUNNERS / "bin/act"
 GITLAB = RUNNERS / "node_modules/.bin/gitlab-ci-local"
 WORKFLOW = ROOT / "docs/ci/plans.github-workflow.yml"
 TEMPLATE = ROOT / "docs/ci/planc.gitlab-ci.yml"
-PULL_REQUEST = '{"number": 7, "pull_request": {"number": 7, "base": {"ref": "main"}}}'
 
 
 @pytest.fixture(scope="module")
@@ -83,29 +83,43 @@ class Job:
         return found[1] if found else ""
 
 
-def act(project: Path, scratch: Path, source: Path, programs: Path, text: str = "") -> Job:
+def act(
+    project: Path,
+    scratch: Path,
+    source: Path,
+    programs: Path,
+    text: str = "",
+    *,
+    head: str = "us/shop",
+    private: bool = False,
+) -> Job:
     """Run the documented workflow for a pull request, in a clone that the runner makes."""
     workflow = scratch / "plans.yml"
     workflow.write_text(text or WORKFLOW.read_text())
-    (scratch / "event.json").write_text(PULL_REQUEST)
+    request = {"number": 7, "base": {"ref": "main"}, "head": {"repo": {"full_name": head}}}
+    event = {"number": 7, "pull_request": request, "repository": {"private": private}}
+    (scratch / "event.json").write_text(json.dumps(event))
     kept = scratch / "kept"
     kept.mkdir()
     replaced = {
         "actions/checkout@v7": RUNNERS / "actions/checkout",
         "actions/setup-python@v6": RUNNERS / "actions/setup-python",
         "actions/upload-artifact@v7": RUNNERS / "actions/upload-artifact",
-        "github/codeql-action@v3": RUNNERS / "actions",
+        "mikepenz/action-junit-report@v5": RUNNERS / "actions/junit-report",
+        "github/codeql-action@v4": RUNNERS / "actions",
         "OWNER/planc@main": source,
     }
     command = [str(ACT), "pull_request", "-W", str(workflow), "-e", str(scratch / "event.json")]
     command += ["-P", "ubuntu-24.04=-self-hosted", "--no-skip-checkout", "--no-cache-server"]
     command += [f"--local-repository={name}={path}" for name, path in replaced.items()]
+    command += ["--env", "GITHUB_REPOSITORY=us/shop", "--secret", "GITHUB_TOKEN=none"]
     command += ["--env", f"KEEP={kept}", "--env", f"SOURCE={project}"]
     path = os.pathsep.join([str(programs), str(RUNNERS), os.environ.get("PATH", os.defpath)])
     done = subprocess.run(
         command,
         cwd=project,
-        env=environment() | {"PATH": path, "XDG_CACHE_HOME": str(scratch / "cache")},
+        env=environment(ACT_DISABLE_VERSION_CHECK="1")
+        | {"PATH": path, "XDG_CACHE_HOME": str(scratch / "cache")},
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -165,6 +179,24 @@ def test_a_pull_request_that_must_not_be_merged(
     assert "::set-output:: status=failed" in job.log
     assert (job.kept / "artifact/index.html").exists()
     assert require_sarif((job.kept / "sarif/lint.sarif").read_text())["runs"][0]["results"] != []
+
+
+@needs_act
+@pytest.mark.parametrize(
+    ("head", "private", "published"),
+    [("fork/shop", False, {"sarif"}), ("us/shop", True, {"check", "gh.txt"})],
+)
+def test_only_permitted_results_are_published(
+    repository: Path, tmp_path: Path, source: Path, head: str, private: bool, published: set[str]
+) -> None:
+    change(repository, "wait 10ms", "wait 30ms")
+    # This environment has planc already, so pip gets nothing to install.
+    (tmp_path / "python").symlink_to("/bin/true")
+    (tmp_path / "planc").symlink_to(Path(sys.executable).with_name("planc"))
+    text = WORKFLOW.read_text().replace("fail-on: weaker", "drift: 'false'")
+    job = act(repository, tmp_path, source, tmp_path, text, head=head, private=private)
+    assert job.status == 0, job.log
+    assert {"check", "gh.txt", "sarif"} & set(os.listdir(job.kept)) == published
 
 
 @needs_act
