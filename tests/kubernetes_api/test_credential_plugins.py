@@ -227,3 +227,34 @@ def test_a_credential_is_kept_until_it_expires_or_is_rejected(
 
     assert len(calls(tmp_path)) == runs
     assert set(server.identities) == {f"Bearer {each}" for each in identities}
+
+
+@pytest.mark.parametrize(
+    ("policy", "entries", "error"),
+    [
+        ("AllowAll", None, ""),
+        ("Allowlist", [{"command": "plugin"}], ""),
+        ("Allowlist", [{"name": "plugin"}], ""),
+        ("Allowlist", [{"command": "/elsewhere/plugin"}], "does not allow"),
+        ("DenyAll", None, "does not allow"),
+        ("Allowlist", None, "cannot read"),
+        ("", [{"command": "plugin"}], "cannot read"),
+    ],
+)
+def test_the_policy_of_kuberc_applies(set_up, tmp_path, policy, entries, error) -> None:
+    set_up(Case())
+    (tmp_path / ".kube").mkdir()
+    preferences = {"credentialPluginPolicy": policy, "credentialPluginAllowlist": entries}
+    (tmp_path / ".kube/kuberc").write_text(json.dumps(preferences))
+
+    assert error in request()
+    assert len(calls(tmp_path)) == (not error)
+
+
+def test_a_new_certificate_gets_a_new_connection(set_up, server, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(Handler, "protocol_version", "HTTP/1.1")
+    set_up(CASES["a certificate"])
+    (tmp_path / "first").write_text(json.dumps(credential(token="revoked")))
+
+    assert request() == ""
+    assert server.identities == ["Bearer revoked", "certificate"]

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.kubernetes.plugin_policy import require_permission
 
 _GROUP = "client.authentication.k8s.io"
 _VERSIONS = (f"{_GROUP}/v1", f"{_GROUP}/v1beta1")
@@ -58,10 +59,11 @@ class CredentialPlugin:
         self._settings = settings
         self._name = command = str(settings.get("command") or "")
         folder = Path(kubeconfig).absolute().parent
-        self._program = str(folder / command) if os.sep in command else command
+        self._program = os.path.normpath(folder / command) if os.sep in command else command
         self._cluster = cluster
         self._tls = tls
         self._running = asyncio.Lock()
+        self._certificate: str | None = None
         self._header: str | None = None
         self._expiry = datetime.min.replace(tzinfo=UTC)
 
@@ -71,6 +73,9 @@ class CredentialPlugin:
             if datetime.now(UTC) >= self._expiry:
                 self._accept(await self._run())
             return self._header
+
+    def certificate(self) -> str | None:
+        return self._certificate
 
     def reject(self, header: str | None) -> bool:
         """Discard a credential, unless another request has replaced it. See `Credentials`."""
@@ -99,6 +104,7 @@ class CredentialPlugin:
         return mode != "Never" and os.isatty(0)
 
     async def _run(self) -> bytes:
+        require_permission(self._program)
         settings, interactive = self._settings, self._is_interactive()
         cluster = {"cluster": self._cluster} if settings.get("provideClusterInfo") else {}
         request = {
@@ -150,6 +156,7 @@ class CredentialPlugin:
                 with tempfile.NamedTemporaryFile("w", encoding="ascii") as file:
                     print(*pair, sep="\n", file=file, flush=True)
                     self._tls.load_cert_chain(file.name)
+                self._certificate = pair[0]
             elif not token:
                 raise ValueError
             until = datetime.fromisoformat(expiry).astimezone(UTC) if expiry else None

@@ -33,6 +33,8 @@ class Credentials:
     """The headers with which the context acts as another, usually less privileged, user."""
     reject: Callable[[str | None], bool] = field(default=lambda _: False, repr=False)
     """Receives a header that the server has rejected, and returns whether a new one may help."""
+    certificate: Callable[[], str | None] = field(default=lambda: None, repr=False)
+    """Returns the client certificate that a plug-in has last put into `tls`."""
 
 
 def service_account_credentials() -> Credentials:
@@ -118,7 +120,12 @@ async def context_credentials(context: str) -> Credentials:
     if plugin is None:
         return found
     await plugin.authorization()
-    return replace(found, authorization=plugin.authorization, reject=plugin.reject)
+    return replace(
+        found,
+        authorization=plugin.authorization,
+        reject=plugin.reject,
+        certificate=plugin.certificate,
+    )
 
 
 def _impersonation(user: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -32,7 +32,13 @@ class Transport:
         self._credentials = credentials
         self._namespace = namespace
         self._backoff = backoff
-        self._session = aiohttp.ClientSession(
+        self._certificate = credentials.certificate()
+        self._session = self._new_session()
+        self._earlier_sessions: list[aiohttp.ClientSession] = []
+
+    def _new_session(self) -> aiohttp.ClientSession:
+        credentials = self._credentials
+        return aiohttp.ClientSession(
             # Watches, logs and agents each hold a connection, so the pool has no limit.
             connector=aiohttp.TCPConnector(ssl=credentials.tls or True, limit=0),
             timeout=aiohttp.ClientTimeout(sock_connect=CONNECT_TIMEOUT),
@@ -40,7 +46,8 @@ class Transport:
         )
 
     async def close(self) -> None:
-        await self._session.close()
+        for session in (*self._earlier_sessions, self._session):
+            await session.close()
 
     async def back_off(self, attempt: int) -> None:
         jitter = random.SystemRandom().uniform(0.5, 1.0)
@@ -49,6 +56,11 @@ class Transport:
     async def _options(self, **headers: str) -> dict[str, Any]:
         if authorization := await self._credentials.authorization():
             headers["Authorization"] = authorization
+        if (certificate := self._credentials.certificate()) != self._certificate:
+            # A connection keeps the certificate of its handshake, so no request may reuse one.
+            # Open streams stay, because an agent heals its faults when its stream ends.
+            self._earlier_sessions.append(self._session)
+            self._certificate, self._session = certificate, self._new_session()
         return {
             "headers": headers,
             "proxy": self._credentials.proxy,
