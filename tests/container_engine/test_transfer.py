@@ -22,6 +22,7 @@ from planc.runner.request import RunRequest
 from planc.runner_image.project_packages import named_modules, used_packages
 from planc.scaffold import survey_exchange
 from planc.scaffold.stack_facts import Entry
+from planc_runtime.container_engine.connection import stream_error
 from planc_runtime.container_engine.runner_context import OWNED_LABEL, RunnerContext
 from planc_runtime.remote import protocol, received_files
 from support.compose_oracle import write_files
@@ -142,6 +143,18 @@ def test_only_the_logins_of_named_registries_are_sent(
     monkeypatch.setenv("DOCKER_CONFIG", str(tmp_path))
     config = RegistryLogins().config_for(["image: named.invalid/web"])
     assert config["auths"] == {"named.invalid": login}
+
+    newer = {"auth": base64.b64encode(b"job:word").decode()}
+    named = {"named.invalid": newer, "new.invalid": newer}
+    variable = json.dumps({"auths": {**named, "other.invalid": newer}})
+    for value, expected in ((variable, named), ("[", config["auths"])):
+        monkeypatch.setenv("DOCKER_AUTH_CONFIG", value)
+        assert RegistryLogins().config_for(named)["auths"] == expected
+
+
+def test_both_forms_of_an_error_in_a_stream_are_read() -> None:
+    messages = ({"error": "a"}, {"errorDetail": {"message": "b"}}, {"stream": "c"})
+    assert list(map(stream_error, messages)) == ["a", "b", None]
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,7 @@ from planc.errors import UsageError
 from planc.runner_image.contents import PYTHON, contents
 from planc.runner_image.layer import cache_folder, prune
 from planc.runner_image.system import ENVIRONMENT
-from planc_runtime.container_engine.connection import explain
+from planc_runtime.container_engine.connection import explain, stream_error
 from planc_runtime.container_engine.description import PODMAN, Description
 
 REPOSITORY = "planc-runner"
@@ -88,8 +88,8 @@ class RunnerImage:
         # Podman has no default registry.
         full = name if "/" in name or self._engine.product != PODMAN else f"docker.io/{name}"
         for message in self._api.pull(full, stream=True, decode=True):
-            if "error" in message:
-                raise DockerException(message["error"])
+            if problem := stream_error(message):
+                raise DockerException(problem)
 
     def _base(self) -> str:
         """Return the id of the base image."""
@@ -153,7 +153,7 @@ class RunnerImage:
                     last.append(line)
                     if line.startswith(_WARNING):
                         self._log(f"warning: {line.removeprefix(_WARNING)}")
-                if "error" in message:
+                if stream_error(message):
                     raise UsageError(
                         "cannot build the runner's image:" + "".join(f"\n    {e}" for e in last),
                         f"the engine must reach a package index; set {BASE_VARIABLE} to an image "

@@ -36,6 +36,13 @@ def explain(error: Exception) -> str:
     return str(getattr(error, "explanation", None) or error).strip()
 
 
+def stream_error(message: dict[str, Any]) -> str | None:
+    """Return the error in a message of a pull or a build. API 1.48 has deprecated `error`."""
+    detail = message.get("errorDetail") or {}
+    found = detail.get("message") or message.get("error") or detail
+    return str(found) if found else None
+
+
 def _remedy(address: Address) -> str:
     if address.scheme == "ssh":
         return "check that `docker info` works, and that `ssh` needs no password"

@@ -9,6 +9,7 @@ from urllib3.exceptions import InsecureRequestWarning
 
 import docker
 from planc_runtime.container_engine.address import Address, Tls
+from planc_runtime.container_engine.logins import Logins
 from planc_runtime.container_engine.ssh_transport import SshAdapter
 
 
@@ -30,6 +31,7 @@ class _Api(docker.APIClient):  # type: ignore[misc]
             tls=_tls_config(address.tls) if address.tls else False,
             max_pool_size=connections,
         )
+        self._auth_configs: Any = Logins(self._auth_configs)
 
     def get_adapter(self, url: str) -> Any:
         return self._ssh or super().get_adapter(url)

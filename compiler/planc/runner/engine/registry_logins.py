@@ -25,8 +25,11 @@ class RegistryLogins:
         """Return a config.json for Docker Hub, and for the registries that texts have named."""
         from docker.auth import convert_to_hostname
 
+        from planc_runtime.container_engine.logins import environment_logins
+
         config, text = self._config, "\n".join(texts)
-        for registry in {*(config.get("auths") or ()), *(config.get("credHelpers") or ())}:
+        stored = (*(config.get("auths") or ()), *(config.get("credHelpers") or ()))
+        for registry in {*stored, *environment_logins()}:
             is_named = registry == _HUB or convert_to_hostname(registry) in text
             if is_named and registry not in self._logins:
                 self._logins[registry] = self._read(registry)
@@ -37,9 +40,12 @@ class RegistryLogins:
         from docker.auth import load_config
         from docker.errors import DockerException
 
+        from planc_runtime.container_engine.logins import Logins
+
         # A pull that needs the login then says how to log in.
         with suppress(DockerException, OSError, RuntimeError, ValueError):
-            if found := load_config(config_dict=dict(self._config)).resolve_authconfig(registry):
+            logins = Logins(load_config(config_dict=dict(self._config)))
+            if found := logins.resolve_authconfig(registry):
                 return _login({key.lower(): value for key, value in found.items()})
         return None
 

@@ -17,6 +17,7 @@ from typing import IO, Any
 
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.images.job import Job
+from planc_runtime.container_engine.connection import stream_error
 from planc_runtime.container_engine.description import PODMAN
 from planc_runtime.interfaces.container import Build
 
@@ -153,8 +154,8 @@ def _with_sdk(engine: EngineClient, request: BuildRequest) -> Iterator[str]:
             forcerm=True,
             decode=True,
         ):
-            if "error" in message:
-                raise BuildFailed(message["error"])
+            if problem := stream_error(message):
+                raise BuildFailed(problem)
             yield from _COLORS.sub("", message.get("stream", "")).splitlines()
     except (DockerException, OSError) as error:
         raise BuildFailed(explain(error)) from None

@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.backends.docker.engine_client import explain
 from planc_runtime.backends.docker.images.job import Job
+from planc_runtime.container_engine.connection import stream_error
 from planc_runtime.errors import CannotRun
 
 _MEGABYTE = 1e6
@@ -63,8 +64,8 @@ def _follow(messages: Any, name: str, job: Job) -> None:
 
     layers: dict[str, tuple[int, int]] = {}
     for message in messages:
-        if "error" in message:
-            raise DockerException(message["error"])
+        if problem := stream_error(message):
+            raise DockerException(problem)
         status, amounts = message.get("status", ""), message.get("progressDetail") or {}
         if status == "Downloading":
             layers[message["id"]] = (amounts.get("current", 0), amounts.get("total", 0))
