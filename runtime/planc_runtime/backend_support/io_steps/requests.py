@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 import struct
 
+from planc_runtime.backend_support.io_steps import sql_labels
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 
 _MAX_NAME = 120
@@ -21,9 +22,6 @@ _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 _POSTGRES_START = re.compile(rb"\0\0..(?:\0\x03\0.|\x04\xd2\x16.)", re.DOTALL)
 """The start-up message, or a request for encryption or cancellation."""
 _MYSQL_LOGIN = re.compile(rb"...\x01.{9}\0{19}", re.DOTALL)
-_SQL_NOISE = re.compile(r"--[^\n]*|/\*.*?(?:\*/|$)|'[^']*'?|\$\$.*?(?:\$\$|$)", re.DOTALL)
-_SQL_VERB = re.compile(r"[A-Za-z]+")
-_SQL_TABLE = re.compile(r"\b(?:into|from|update)\s+(?:[\"`]?\w+[\"`]?\.)?[\"`]?(\w+)", re.I)
 
 
 class Reader:
@@ -111,9 +109,9 @@ class _Postgres(_Database):
             first, second, *_ = (*data[place + 5 : end].split(b"\0", 2), b"")
             match data[place : place + 1]:
                 case b"Q":
-                    names += _statements(first)
+                    names += _statements(first, sql_labels.POSTGRES)
                 case b"P":
-                    self._prepare(first, _statements(second))
+                    self._prepare(first, _statements(second, sql_labels.POSTGRES))
                     prepares = True
                 case b"B":
                     names += self._prepared.get(second, ["EXECUTE"])
@@ -135,9 +133,9 @@ class _MySql(_Database):
             end = place + 4 + int.from_bytes(data[place : place + 3], "little")
             command, body = data[place + 4], data[place + 5 : end]
             if command == 3:
-                names += _statements(body)
+                names += _statements(body, sql_labels.MYSQL)
             elif command == 22:
-                self._prepare(self._LAST_PREPARED, _statements(body))
+                self._prepare(self._LAST_PREPARED, _statements(body, sql_labels.MYSQL))
                 self.awaits_reply = True
                 names.append("PREPARE")
             elif command == 23:
@@ -153,14 +151,8 @@ class _MySql(_Database):
         self.awaits_reply = False
 
 
-def _statements(sql: bytes) -> list[str]:
-    """Name each statement by its first word and its first table: `INSERT orders`."""
-    names = []
-    for statement in _SQL_NOISE.sub(" ", _text(sql)).split(";"):
-        if verb := _SQL_VERB.search(statement):
-            table = _SQL_TABLE.search(statement)
-            names.append(f"{verb[0].upper()}{f' {table[1]}' if table else ''}"[:_MAX_NAME])
-    return names or ["PING"]
+def _statements(sql: bytes, dialect: re.Pattern[str]) -> list[str]:
+    return [each[:_MAX_NAME] for each in sql_labels.labels(_text(sql), dialect)] or ["PING"]
 
 
 def _text(data: bytes) -> str:
