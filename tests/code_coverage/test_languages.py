@@ -60,7 +60,10 @@ def by_coverage_py(root):
 
 
 def by_go(root):
-    shell(f"go tool covdata textfmt -i=$(ls -d {DATA}/go | paste -sd,) -o own.out", root)
+    shell(
+        f"GO111MODULE=off go tool covdata textfmt -i=$(ls -d {DATA}/go | paste -sd,) -o own.out",
+        root,
+    )
     blocks = re.findall(
         r"shop/(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ [1-9]", (root / "own.out").read_text()
     )
@@ -133,6 +136,8 @@ def test_a_process_that_crashes(name, tmp_path):
     root = project(name, tmp_path / "a shop")
     command = command_of(name, f"'{root}'")
     write(root, {"plans/shop.plan": PLAN % (command, SCENARIOS)})
+    if name == "go":  # The Go on the PATH can be older than the one that built the program.
+        write(root, {"go.mod": "module example.com/shop\n\ngo 1.99\n"})
 
     status, output = planc(root, "run", "--on", "local", "--coverage")
 
@@ -140,6 +145,10 @@ def test_a_process_that_crashes(name, tmp_path):
     assert not re.search("not measured|lost|outdated", output), output
     assert ran(name, root) == TRUTH
     assert {place for place, hit in reported(root).items() if hit} == OWN_TOOLS[name](root)
+    assert reported(root) == {
+        (line.getparent().get("path"), int(line.get("lineNumber"))): line.get("covered") == "true"
+        for line in etree.parse(root / "reports/_coverage/sonar.xml").iter("lineToCover")
+    }
     assert not any("windows" in path for path, _ in reported(root))
     path = marks(name)["before"][0]
     (page,) = (root / "reports/_coverage").glob(f"{Path(path).name.replace('.', '_')}-*.html")

@@ -22,7 +22,13 @@ from planc_vocabulary.git_blob_hashes import blob_hash
 from planc_vocabulary.source_languages import Language, language_of
 
 _READERS = (python, go, v8, jacoco, llvm, gcov)
-_READ_BY_TOOLS = (node_folder.GO, node_folder.JACOCO, node_folder.LLVM, node_folder.GCOV)
+_READ_BY_TOOLS = (
+    node_folder.GO,
+    node_folder.V8,
+    node_folder.JACOCO,
+    node_folder.LLVM,
+    node_folder.GCOV,
+)
 _SCRIPTS = {python: Language.PYTHON, v8: Language.JAVASCRIPT}
 """The language of a file without a suffix, by the reader that reports it."""
 

@@ -17,7 +17,7 @@ from planc_runtime.report.code_coverage import RunCoverage
 from planc_runtime.report.model import RunReport
 from planc_runtime.results.coverage_totals import Coverage, Share, branch_share, line_share
 from planc_runtime.results.line_coverage import SOURCE_VERSIONS
-from planc_runtime.results.manifest import COBERTURA, LCOV, RUN_COVERAGE
+from planc_runtime.results.manifest import COBERTURA, LCOV, RUN_COVERAGE, SONAR
 from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage
 from planc_vocabulary.git_blob_hashes import blob_hash
 
@@ -69,6 +69,7 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
     _write_pages(merged, "all plans", total, list(total.files), scenarios)
     write_whole(merged / COBERTURA, coverage_formats.cobertura(total))
     write_whole(merged / LCOV, coverage_formats.lcov(total))
+    write_whole(merged / SONAR, coverage_formats.sonar(total))
 
 
 def _write_pages(

@@ -1,4 +1,4 @@
-"""Rendering of code coverage as Cobertura XML and as LCOV, with paths relative to the project."""
+"""Rendering of code coverage for other tools, with paths relative to the project."""
 
 from __future__ import annotations
 
@@ -32,6 +32,10 @@ def cobertura(coverage: Coverage) -> str:
         package = ET.SubElement(packages, "package", _rates(files.values()), name=folder or ".")
         classes = ET.SubElement(package, "classes")
         classes.extend([_class(path, file) for path, file in files.items()])
+    return _document(root)
+
+
+def _document(root: ET.Element) -> str:
     ET.indent(root, "")
     return f'<?xml version="1.0" encoding="utf-8"?>\n{ET.tostring(root, "unicode")}\n'
 
@@ -55,6 +59,20 @@ def _rates(files: Collection[FileCoverage]) -> dict[str, str]:
 
     lines, branches = rate(line_share(files)), rate(branch_share(files))
     return {"line-rate": lines, "branch-rate": branches, "complexity": "0"}
+
+
+def sonar(coverage: Coverage) -> str:
+    """Return SonarQube's generic format, the only one that it reads for every language."""
+    root = ET.Element("coverage", version="1")
+    for path, file in coverage.files.items():
+        element = ET.SubElement(root, "file", path=path)
+        for number in sorted(file.lines):
+            covered = "true" if number in file.hit else "false"
+            line = ET.SubElement(element, "lineToCover", lineNumber=str(number), covered=covered)
+            if branches := file.branches.get(number):
+                line.set("branchesToCover", str(len(branches)))
+                line.set("coveredBranches", str(sum(branches.values())))
+    return _document(root)
 
 
 def lcov(coverage: Coverage) -> str:

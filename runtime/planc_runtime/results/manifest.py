@@ -27,7 +27,7 @@ GATES_JUNIT = "_gates/junit.xml"
 """The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
 RUN_COVERAGE = "_coverage"
 """The folder of the run's merged coverage. The top is left to a project's own coverage.xml."""
-COBERTURA, LCOV = "coverage.xml", "lcov.info"
+COBERTURA, LCOV, SONAR = "coverage.xml", "lcov.info", "sonar.xml"
 PLAN_OUTPUTS = (
     "scenarios",
     "coverage",

@@ -20,6 +20,8 @@ _BLOCK = re.compile(r"^(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ (\d+)$", re.MULTILINE)
 _POSITION = re.compile(r"^\t\t(\d+), (\d+), 0x[0-9a-f]+, // \[\d+\]$", re.MULTILINE)
 """A block in the table that `go tool cover` appends to a file."""
 _OFFLINE = {"GOTOOLCHAIN": "local", "GOPROXY": "off", "GOFLAGS": "", "GOWORK": "off"}
+_WITHOUT_MODULES = {**_OFFLINE, "GO111MODULE": "off"}
+"""Go refuses a go.mod that asks for a later version, and a list of files does not need it."""
 _INSTALL = "install Go, whose tools read the data"
 _SAME_MODE = "build the programs of a node with one -covermode"
 _FILES_OF_PACKAGES = (
@@ -105,7 +107,7 @@ def unlinked_files(tree: SourceTree, paths: Collection[str]) -> dict[str, FileCo
     for module in modules:
         if any(path.startswith(f"{module}/".lstrip("/")) for path in paths):
             command = [go, "list", "-e", "-find", "-f", _FILES_OF_PACKAGES, "./..."]
-            names = run_tool(command, tree.root / module, _INSTALL, _OFFLINE).splitlines()
+            names = run_tool(command, tree.root / module, _INSTALL, _WITHOUT_MODULES).splitlines()
             built.update(tree.name_of(Path(name)) for name in names if name)
     inside = tuple(f"{module}/".lstrip("/") for module in modules)
     wanted = [path for path in paths if path in built or not path.startswith(inside)]
@@ -116,6 +118,7 @@ def unlinked_files(tree: SourceTree, paths: Collection[str]) -> dict[str, FileCo
 
 
 def _blocks_of(cover: str, tree: SourceTree, path: str) -> FileCoverage:
-    text = run_tool([cover, "-mode=set", tree.root / path], tree.root, "correct the file")
+    remedy = "correct the file, or put the version of Go that builds it on the PATH"
+    text = run_tool([cover, "-mode=set", tree.root / path], tree.root, remedy)
     blocks = (range(int(first), int(last) + 1) for first, last in _POSITION.findall(text))
     return FileCoverage(lines={line for block in blocks for line in block})

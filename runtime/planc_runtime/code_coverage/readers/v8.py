@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import os
+import posixpath
+import shutil
 import tempfile
 from collections.abc import Iterator
 from contextlib import suppress
@@ -101,17 +103,18 @@ def _with_project_paths(
 
 def _without_bundler(source: str) -> str:
     """Turn `webpack://app/./src/a.ts` into `/src/a.ts`."""
-    return os.path.normpath(urlsplit(source).path) if source.startswith("webpack:") else source
+    return posixpath.normpath(urlsplit(source).path) if source.startswith("webpack:") else source
 
 
 def _find_c8(node: NodeFolder, tree: SourceTree) -> Path:
     packages = ((tree.root / path).parent for path in tree.named("package.json"))
     folders = (*map(Path, node.journal.source_hints), tree.root, *packages)
-    installed = (folder / "node_modules/.bin/c8" for folder in folders)
-    found = next(filter(Path.is_file, installed), None) or on_path("c8")
+    # On Windows, the file without a suffix is a script for another shell.
+    installed = (shutil.which("c8", path=folder / "node_modules/.bin") for folder in folders)
+    found = next(filter(None, installed), None) or on_path("c8")
     if found is None:
         raise Unreadable(f"c8, which reads the data of Node.js, is missing; {_INSTALL}")
-    return found
+    return Path(found)
 
 
 def _converted(file: dict[str, Any]) -> FileCoverage:

@@ -23,10 +23,14 @@ _PACKAGE_HASH = slice(16, 32)
 _NO_ARGUMENTS = b"\x01\x00" + b"\x00\x00"
 """A string table with only the empty string, and a table of no arguments with its padding."""
 _MODULE_DATA_SECTIONS = (".go.module", ".noptrdata", ".data")
+_EARLY_HOOK = b"\0runtime/coverage.initHook\0"
+"""Go 1.20 to 1.22 do not record `-cover`, but link this function only with it. Stripping keeps its
+name, which stack traces need."""
 
 
 def is_instrumented(program: ElfFile) -> bool:
-    return b"\nbuild\t-cover=true\n" in program.content(".go.buildinfo")
+    is_recorded = b"\nbuild\t-cover=true\n" in program.content(".go.buildinfo")
+    return is_recorded or program.data.find(_EARLY_HOOK, 0) >= 0
 
 
 def module_of(program: ElfFile) -> str:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import os
+import platform
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-_SIGWAIT = "128"
-"""The number of `rt_sigtimedwait` on x86-64."""
+_SIGWAIT = {"x86_64": "128", "aarch64": "137"}.get(platform.machine())
+"""The number of `rt_sigtimedwait`."""
 
 
 @dataclass(frozen=True)

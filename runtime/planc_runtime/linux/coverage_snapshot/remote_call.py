@@ -6,22 +6,17 @@ The function returns to address 0. The resulting fault ends the call, and the pr
 from __future__ import annotations
 
 import ctypes
-import platform
 import signal
 import time
 from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import BinaryIO
 
-from planc_runtime.linux.coverage_snapshot import tracing
+from planc_runtime.linux.coverage_snapshot import call_conventions, tracing
 from planc_runtime.linux.process import libc
 
-IS_SUPPORTED = platform.machine() == "x86_64"
-
-_GET_REGISTERS, _SET_REGISTERS = 12, 13
-_Registers = ctypes.c_uint64 * 27
-_SYSTEM_CALL, _INSTRUCTION, _STACK = 15, 16, 19
-"""Positions in the kernel's `user_regs_struct`."""
-_NO_SYSTEM_CALL = 2**64 - 1
-_RED_ZONE = 256
+_GET_REGISTERS, _SET_REGISTERS = 0x4204, 0x4205
+_GENERAL_REGISTERS = 1
 
 
 def call(pid: int, functions: Sequence[int], deadline: float, *, only_if_waiting: bool) -> bool:
@@ -33,53 +28,57 @@ def call(pid: int, functions: Sequence[int], deadline: float, *, only_if_waiting
 
 
 def _call_traced(pid: int, functions: Sequence[int], deadline: float, only_waiting: bool) -> bool:
-    tracing.attach(pid)
-    saved = _interrupt(pid, deadline)
-    while only_waiting and saved[_SYSTEM_CALL] == _NO_SYSTEM_CALL:
-        tracing.resume(pid)
-        time.sleep(tracing.POLL_INTERVAL)
-        saved = _interrupt(pid, deadline)
-    try:
-        for function in functions:
-            _run(pid, function, saved, deadline)
-    except TimeoutError:
-        _interrupt(pid, deadline + 1)
+    if (convention := call_conventions.of_this_host()) is None:
         return False
-    finally:
-        libc.ptrace(_SET_REGISTERS, pid, ctypes.addressof(saved))
-        libc.end_trace(pid)
+    tracing.attach(pid)
+    with open(f"/proc/{pid}/mem", "r+b", buffering=0) as memory:
+        thread = _Thread(pid, convention, memory)
+        saved = thread.interrupt(deadline)
+        while only_waiting and not convention.is_in_system_call(saved, memory):
+            tracing.resume(pid)
+            time.sleep(tracing.POLL_INTERVAL)
+            saved = thread.interrupt(deadline)
+        try:
+            for function in functions:
+                thread.run(function, saved.copy(), deadline)
+        except TimeoutError:
+            thread.interrupt(deadline + 1)
+            return False
+        finally:
+            thread.transfer(_SET_REGISTERS, saved)
+            libc.end_trace(pid)
     return True
 
 
-def _run(pid: int, function: int, saved: ctypes.Array[ctypes.c_uint64], deadline: float) -> None:
-    registers = _Registers(*saved)
-    registers[_STACK] = (saved[_STACK] - _RED_ZONE & -16) - 8
-    registers[_INSTRUCTION] = function
-    # Otherwise the kernel would restart the interrupted system call at the new address.
-    registers[_SYSTEM_CALL] = _NO_SYSTEM_CALL
-    with open(f"/proc/{pid}/mem", "r+b", buffering=0) as memory:
-        memory.seek(registers[_STACK])
-        memory.write(bytes(8))
-    libc.ptrace(_SET_REGISTERS, pid, ctypes.addressof(registers))
-    tracing.resume(pid)
-    while _wait(pid, deadline) != signal.SIGSEGV:
-        tracing.resume(pid)
-    if _registers(pid)[_INSTRUCTION]:
-        raise OSError("the function has crashed")
+@dataclass(frozen=True)
+class _Thread:
+    pid: int
+    convention: call_conventions.Convention
+    memory: BinaryIO
 
+    def run(self, function: int, registers: list[int], deadline: float) -> None:
+        self.convention.prepare_call(registers, self.memory)
+        registers[self.convention.instruction] = function
+        self.transfer(_SET_REGISTERS, registers)
+        tracing.resume(self.pid)
+        while _wait(self.pid, deadline) != signal.SIGSEGV:
+            tracing.resume(self.pid)
+        if self.transfer(_GET_REGISTERS)[self.convention.instruction]:
+            raise OSError("the function has crashed")
 
-def _interrupt(pid: int, deadline: float) -> ctypes.Array[ctypes.c_uint64]:
-    if time.monotonic() > deadline:
-        raise TimeoutError
-    tracing.interrupt(pid)
-    _wait(pid, deadline + 1)
-    return _registers(pid)
+    def interrupt(self, deadline: float) -> list[int]:
+        if time.monotonic() > deadline:
+            raise TimeoutError
+        tracing.interrupt(self.pid)
+        _wait(self.pid, deadline + 1)
+        return self.transfer(_GET_REGISTERS)
 
-
-def _registers(pid: int) -> ctypes.Array[ctypes.c_uint64]:
-    registers = _Registers()
-    libc.ptrace(_GET_REGISTERS, pid, ctypes.addressof(registers))
-    return registers
+    def transfer(self, request: int, values: Sequence[int] = ()) -> list[int]:
+        """Read or write the registers, and return them."""
+        registers = (ctypes.c_uint64 * self.convention.count)(*values)
+        vector = (ctypes.c_uint64 * 2)(ctypes.addressof(registers), ctypes.sizeof(registers))
+        libc.ptrace(request, self.pid, ctypes.addressof(vector), _GENERAL_REGISTERS)
+        return list(registers)
 
 
 def _wait(pid: int, deadline: float) -> int:

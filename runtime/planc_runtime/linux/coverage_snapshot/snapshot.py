@@ -118,7 +118,7 @@ def _save(process: ProcessStatus, folder: Path, number: int | None) -> Saved:
 def _call(process: ProcessStatus, functions: Sequence[int], number: int) -> bool:
     is_crash = number == signal.SIGKILL
     # A program that handles the signal saves at its exit, which includes its shutdown code.
-    if not functions or not remote_call.IS_SUPPORTED or not (is_crash or process.dies_of(number)):
+    if not functions or not (is_crash or process.dies_of(number)):
         return False
     deadline = time.monotonic() + TIMEOUT
     return remote_call.call(process.pid, functions, deadline, only_if_waiting=not is_crash)

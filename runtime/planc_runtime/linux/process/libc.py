@@ -80,8 +80,8 @@ def peer_of(connection: socket.socket) -> tuple[int, int, int]:
     return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
 
-def ptrace(request: int, pid: int, data: int = 0) -> None:
-    if _libc.ptrace(ctypes.c_long(request), ctypes.c_long(pid), None, ctypes.c_long(data)) != 0:
+def ptrace(request: int, pid: int, data: int = 0, address: int = 0) -> None:
+    if _libc.ptrace(*map(ctypes.c_long, (request, pid, address, data))) != 0:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code))
 
