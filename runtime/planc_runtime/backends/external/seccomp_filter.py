@@ -24,6 +24,12 @@ _WATCHED = tuple(each for each in syscall_sets.CONNECTIONS if each.call != "bind
 _MESSAGE = struct.Struct("=QI")
 """The head of a msghdr: the address and its length."""
 _LARGEST_ADDRESS = 28
+_OLD_KERNEL = "the backend `external` needs Linux 5.8 with seccomp user notifications"
+_OTHER_LISTENER = (
+    "another program already intercepts this process's system calls, and Linux allows only one; "
+    "on WSL, set `networkingMode=nat` in .wslconfig and run `wsl --shutdown`, and elsewhere run "
+    "planc on a host without such a program"
+)
 _RELEASE = (
     "import sys; sys.path.insert(0, sys.argv[1]);"
     "from planc_runtime.backends.external.guard_release import main; main()"
@@ -39,7 +45,7 @@ class SeccompFilter:
         except OSError as error:
             raise CannotRun(
                 f"planc cannot confine the run to the allowed hosts: seccomp: {error.strerror}",
-                help="the backend `external` needs Linux 5.8 with seccomp user notifications",
+                help=_OTHER_LISTENER if error.errno == errno.EBUSY else _OLD_KERNEL,
             ) from None
         self._calls = syscall_sets.numbers(_WATCHED)
         threading.Thread(target=self._serve, name="planc-guard", daemon=True).start()
