@@ -97,7 +97,7 @@ async def cluster(world: Any, faults: random.Random) -> list[int]:
 
 
 def _settings(folder: Path) -> Settings:
-    return Settings(1, folder, faults=frozenset({"fill_disk", "lose_unsynced"}))
+    return Settings(1, folder, faults=frozenset({"fill_disk", "lose_unsynced", "pause"}))
 
 
 class _Failed(Exception):

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import sys
 import time
+from contextlib import suppress
 
 TICKS_PER_SECOND = 100
 """USER_HZ, the unit of the times in Linux's /proc."""
 _MACOS_OPEN_MAX = 10_240
 """The largest limit on descriptors that every version of macOS accepts (setrlimit(2))."""
+_LINUX_OPEN_MAX = 1 << 20
+"""The hard limit can be a billion, and some programs close every possible descriptor."""
 
 
 def usable_cpus() -> set[int]:
@@ -46,11 +50,24 @@ def resident_mebibytes() -> float:
 
 
 def allow_many_descriptors() -> None:
-    """Raise macOS's default limit of 256 descriptors, which one load of many clients exceeds."""
-    if sys.platform == "darwin":
+    """Raise the usual soft limit of 256 or 1024 descriptors, which many clients exceed."""
+    if sys.platform != "win32":
         import resource
 
+        original_descriptor_limit()
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        wanted = _MACOS_OPEN_MAX if hard == resource.RLIM_INFINITY else min(hard, _MACOS_OPEN_MAX)
+        most = _MACOS_OPEN_MAX if sys.platform == "darwin" else _LINUX_OPEN_MAX
+        wanted = most if hard == resource.RLIM_INFINITY else min(hard, most)
         if 0 <= soft < wanted:
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+            with suppress(OSError, ValueError):  # Most scenarios need few descriptors.
+                resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+
+
+@functools.cache
+def original_descriptor_limit() -> int | None:
+    """Return the user's soft limit. Nodes keep it, because a higher one could hide their leaks."""
+    if sys.platform == "win32":
+        return None
+    import resource
+
+    return resource.getrlimit(resource.RLIMIT_NOFILE)[0]

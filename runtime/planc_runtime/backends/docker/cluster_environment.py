@@ -150,7 +150,13 @@ class DockerWorld(WatchedWorld):
             self._steps = RemoteStepWatch(self.now, directory)
             self.host(TESTER)
         self._instrumentation = Instrumentation(
-            self._engine, network.rpc, faults, directory, self._volumes.root, self._steps
+            self._engine,
+            network.rpc,
+            faults,
+            directory,
+            self._volumes.root,
+            self._steps,
+            coverage=self._settings.coverage,
         )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
         self._commands = ContainerCommands(

@@ -17,18 +17,10 @@ from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.image_coverage import ContainerCoverage
 from planc_runtime.backends.docker.node_disk import JOURNALS, FileAccess
 from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
-from planc_vocabulary.io_steps import AT_STEP
-
-_FILES = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
-"""Faults that require all changes to a node's files to be intercepted."""
-_LIMITS = frozenset({"exhaust_files", "limit_memory"})
-"""Faults whose effect is a refused request for a resource."""
-_INTERCEPTED = _FILES | _LIMITS | {"slow_disk", "fail_fsync"}
-_CLOCKS = frozenset({"skew", "jump", "drift"})
 
 
 class Instrumentation:
@@ -46,7 +38,10 @@ class Instrumentation:
         directory: Path,
         volume_root: Path,
         steps: RemoteStepWatch | None = None,
+        *,
+        coverage: bool = False,
     ) -> None:
+        self._coverage = coverage
         self._steps = steps
         self._engine = engine
         self._rpc = rpc
@@ -68,22 +63,27 @@ class Instrumentation:
 
         `states` are the active faults. Call this before every start.
         """
-        if not self._faults & (_INTERCEPTED | _CLOCKS):
+        if not self._faults & (interception_needs.ANY | interception_needs.CLOCKS):
             return spec
-        files: State = dict.fromkeys(self._faults & _LIMITS, True)
-        if self._faults & _FILES:
+        files: State = interception_needs.watched(self._faults, coverage=self._coverage)
+        if self._faults & interception_needs.FILES:
             files.update(self._disk(spec, placement))
         if "lose_unsynced" in self._faults:
             self._journaled[spec.name] = files
         if self._steps is not None:
             files["steps"] = self._steps.settings(placement.name)
-        calls: tuple[SyscallRule, ...] = ()
-        if self._faults & _INTERCEPTED:
-            calls = syscall_sets.SYNCS + syscall_sets.calls_for(files)
+        calls = syscall_sets.calls_for(files)
         # The engine applies a CPU quota.
         states = [state for state in states if state["what"] != "cpu"]
         self._rpc.request("expect", key=spec.name, files=files, states=states, command=False)
-        code = launcher.build(spec.name, spec.argv[0], await self._path(spec), calls, use_init=True)
+        code = launcher.build(
+            spec.name,
+            spec.argv[0],
+            await self._path(spec),
+            calls,
+            use_init=True,
+            defers_signals="defers_signals" in files,
+        )
         program = launcher.install(self._names, f"node-{spec.name}", code)
         return replace(launcher.with_programs(spec, self._names), argv=(program, *spec.argv))
 
@@ -94,7 +94,7 @@ class Instrumentation:
 
         If the node's writes are journaled, the command's syncs make them durable.
         """
-        states = [clock] if clock is not None and self._faults & _CLOCKS else []
+        states = [clock] if clock is not None and self._faults & interception_needs.CLOCKS else []
         disk = self._journaled.get(spec.name)
         if not states and disk is None:
             return argv

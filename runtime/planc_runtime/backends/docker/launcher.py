@@ -33,7 +33,13 @@ _CONNECTION = 9
 
 
 def build(
-    key: str, program: str, path: str, calls: tuple[SyscallRule, ...], *, use_init: bool
+    key: str,
+    program: str,
+    path: str,
+    calls: tuple[SyscallRule, ...],
+    *,
+    use_init: bool,
+    defers_signals: bool = False,
 ) -> bytes:
     """Return a launcher that identifies itself by `key` and executes its arguments.
 
@@ -52,7 +58,8 @@ def build(
         rules = seccomp.filter_program(syscall_sets.architecture(), calls)
         header = code.data(struct.pack("=H6xQ", len(rules) // 8, code.data(rules)))
         code.call("prctl", seccomp.NO_NEW_PRIVS, 1)
-        code.call("seccomp", seccomp.SET_FILTER, seccomp.NEW_LISTENER, header, result=control + 16)
+        flags = seccomp.filter_flags(defers_signals)
+        code.call("seccomp", seccomp.SET_FILTER, flags, header, result=control + 16)
     vector = code.data(struct.pack("=QQ", code.data(key.encode()), len(key.encode())))
     message = struct.pack("=8Q", 0, 0, vector, 1, control, len(rights) if calls else 0, 0, 0)
     # The filter may intercept sendmsg, and nobody has its listener yet.

@@ -30,6 +30,7 @@ from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.process.server_children import ServerChildren
+from planc_vocabulary.system_calls.resources import allow_many_descriptors
 
 SOCKET = "netns.sock"
 
@@ -140,6 +141,7 @@ def _session(name: str) -> int | None:
 def main() -> None:
     folder = sys.argv[1]
     libc.set_process_name("planc netns")
+    allow_many_descriptors()
     # A socket path is limited to 107 bytes, so use a relative one.
     os.chdir(folder)
     channel = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)

@@ -40,6 +40,7 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.process.child_crash_evidence import confirm_crash
@@ -54,12 +55,6 @@ ON_ANY_NETWORK = frozenset(
     {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
 )
 """The capabilities that every host and network mode has."""
-
-_NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
-"""Faults that require all changes to a node's files to be intercepted."""
-
-LIMITS = frozenset({"exhaust_files", "limit_memory"})
-"""Faults whose effect is a refused request for a resource."""
 
 _STORES = "unsynced"
 """The subdirectory of the scenario for the write journals."""
@@ -205,6 +200,8 @@ class LocalWorld(WatchedWorld):
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         if rule.full:
             self._require("fill_disk")
+        if (rule.delay or rule.fail_sync) and not self._settings.faults & interception_needs.SYNCS:
+            self._require("slow_disk" if rule.delay else "fail_fsync")
         return await self._host_faults.set_disk(self._nodes[node], rule)
 
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
@@ -242,8 +239,8 @@ class LocalWorld(WatchedWorld):
         Interception costs a few microseconds per call and must start before the first instruction.
         """
         requested = self._settings.faults & self.capabilities
-        seen: dict[str, Any] = dict.fromkeys(requested & LIMITS, True)
-        if requested & _NEED_FILE_INTERCEPTION:
+        seen = interception_needs.watched(requested, coverage=self._settings.coverage)
+        if requested & interception_needs.FILES:
             store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)
         if self._steps is not None:

@@ -1,8 +1,6 @@
 """The slow-disk and failing-fsync faults, which act on intercepted sync calls.
 
-Syncs are always intercepted, at a cost of a few microseconds, because the filter cannot be
-installed later. Writes with O_SYNC or io_uring bypass it. If no sync is seen, the fault had no
-effect.
+Writes with O_SYNC or io_uring bypass them. If no sync is seen, the fault had no effect.
 """
 
 from __future__ import annotations

@@ -64,7 +64,7 @@ class HostFaultInjector:
     def watch(self, listener: int, files: State | None = None) -> None:
         """Start handling the calls on a seccomp listener. Callers block until they are handled.
 
-        `files` selects what is intercepted in addition to syncs: file changes, as {"data":
+        `files` selects what is intercepted: "syncs", file changes, as {"data":
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
         "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
         further directories with their stores, and the "mounts" of `ContainerPaths`. With

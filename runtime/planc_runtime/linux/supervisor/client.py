@@ -24,6 +24,7 @@ import planc_vocabulary
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.libc import watch_process
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
+from planc_vocabulary.system_calls.resources import original_descriptor_limit
 
 T = TypeVar("T")
 
@@ -184,6 +185,7 @@ class SupervisorClient:
             proxy=proxy,
             errors=None if errors is None else str(errors),
             auxiliary=auxiliary,
+            descriptors=None if auxiliary else original_descriptor_limit(),
         )
         try:
             await asyncio.shield(incarnation.started)

@@ -109,6 +109,8 @@ class NodeSupervisor:
             _intercepted_calls(start),
             (lambda pid: self._injector.prepare(pid, states)) if states else None,
             errors,
+            start.get("descriptors"),
+            "defers_signals" in (start.get("files") or {}),
         )
         try:
             self._main, listener = spawn(program)
@@ -253,5 +255,4 @@ def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     if not start.get("listen", False):
         return ()
     files = syscall_sets.calls_for(start.get("files"))
-    syncs = () if start.get("auxiliary") else syscall_sets.SYNCS
-    return syncs + files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)
+    return files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)

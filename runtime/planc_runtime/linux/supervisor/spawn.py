@@ -7,6 +7,7 @@ it costs more than everything else in this process.
 from __future__ import annotations
 
 import os
+import resource
 import signal
 import socket
 from collections.abc import Callable
@@ -39,6 +40,10 @@ class Program(NamedTuple):
     """Called with the pid after the exec and before the program's first instruction."""
     errors: str | None = None
     """The file for standard error. The default is the log."""
+    descriptors: int | None = None
+    """The soft limit on open files. The default is that of this process."""
+    defers_signals: bool = False
+    """See `seccomp.filter_flags`."""
 
 
 class Spawned(NamedTuple):
@@ -119,10 +124,13 @@ def _exec_child(program: Program, node_supervisor: int, report: socket.socket) -
             os.dup2(source, target, inheritable=True)
         step = f"enter the directory {program.cwd}"
         os.chdir(program.cwd)
+        if program.descriptors is not None:
+            hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+            resource.setrlimit(resource.RLIMIT_NOFILE, (min(program.descriptors, hard), hard))
         if program.listen:
             step = "intercept its system calls"
             # The descriptor closes at the exec, when the node supervisor already has a copy.
-            send_descriptor(report, seccomp.listen(program.listen))
+            send_descriptor(report, seccomp.listen(program.listen, program.defers_signals))
         if program.held is not None:
             step = "stop at its first instruction"
             libc.trace_me()

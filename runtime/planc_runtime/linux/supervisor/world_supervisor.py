@@ -112,12 +112,7 @@ class Supervisor:
             self._send_message({"key": message["key"], "event": "refused", "reason": reason})
             return
         if pid == 0:
-            watches = "slow_disk" in self._probe_result.capabilities
-            message["listen"] = watches and (
-                not message["auxiliary"]
-                or message["proxy"] is not None
-                or message["files"] is not None
-            )
+            message["listen"] = "slow_disk" in self._probe_result.capabilities
             _supervise_node(message, child_socket, self._inherited, self._server)
         child_socket.close()
         connection = _NodeConnection(message["key"], pid, parent_socket)

@@ -18,7 +18,7 @@ from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import Architecture, SyscallRule
 
 NO_NEW_PRIVS = 38
-SET_FILTER, NEW_LISTENER = 1, 8
+SET_FILTER, _NEW_LISTENER, _WAIT_KILLABLE = 1, 8, 32
 _RECEIVE, _SEND, _WAITS = 0xC050_2100, 0xC018_2101, 0x4008_2102
 _ADD, _AND_SEND = 0x4018_2103, 2
 _SET_FLAGS, _SYNC_WAKE_UP = 0x4008_2104, 1
@@ -42,7 +42,21 @@ class Call(NamedTuple):
     arguments: tuple[int, ...]
 
 
-def listen(watched: tuple[SyscallRule, ...]) -> int:
+def filter_flags(defers_signals: bool) -> int:
+    """Return the flags of a filter with a listener.
+
+    With `defers_signals`, only a fatal signal interrupts a call that the listener has received.
+    That needs Linux 5.19, and is ignored on an older kernel.
+    """
+    if not defers_signals:
+        return _NEW_LISTENER
+    # The kernel checks the flags before it finds that there is no filter.
+    flags, libc = _NEW_LISTENER | _WAIT_KILLABLE, ctypes.CDLL(None, use_errno=True)
+    libc.syscall(syscall_sets.architecture().seccomp, SET_FILTER, flags, None)
+    return flags if ctypes.get_errno() == errno.EFAULT else _NEW_LISTENER
+
+
+def listen(watched: tuple[SyscallRule, ...], defers_signals: bool = False) -> int:
     """Install a filter in this process and return its listener. Raises OSError.
 
     If the kernel requires it, this sets no_new_privs. Set-user-id programs then run as their caller
@@ -53,7 +67,8 @@ def listen(watched: tuple[SyscallRule, ...]) -> int:
     program = filter_program(kind, watched)
     buffer = ctypes.create_string_buffer(program, len(program))
     header = struct.pack("@HxxxxxxP", len(program) // 8, ctypes.addressof(buffer))
-    arguments = (SET_FILTER, NEW_LISTENER, ctypes.create_string_buffer(header, len(header)))
+    flags = filter_flags(defers_signals)
+    arguments = (SET_FILTER, flags, ctypes.create_string_buffer(header, len(header)))
     listener = libc.syscall(kind.seccomp, *arguments)
     if listener < 0 and ctypes.get_errno() == errno.EACCES:
         libc.prctl(NO_NEW_PRIVS, 1, 0, 0, 0)

@@ -1,7 +1,7 @@
 """The sets of system calls that can be intercepted, and their numbers on each architecture.
 
 A filter cannot be added to a running process, so the sets are chosen at the start
-(`seccomp.listen`). `SYNCS` are rare and always intercepted. `FILES` includes every write and is
+(`seccomp.listen`). `SYNCS` serve every disk fault. `FILES` includes every write and is
 used only for faults of disk contents. `DESCRIPTORS` and `MEMORY` are used only for resource limits,
 `MESSAGES` only to watch I/O steps, and `CONNECTIONS` only with the proxy. Threads of the test
 process that act as a host use `SOCKETS`.
@@ -158,9 +158,10 @@ ARCHITECTURES = {
 
 
 def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
-    """Return the calls to intercept in addition to syncs; see `HostFaultInjector.watch`."""
+    """Return the calls to intercept; see `HostFaultInjector.watch`."""
     requested = what or {}
     return (
+        *(SYNCS if "syncs" in requested else ()),
         *(FILES if "data" in requested else ()),
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(MESSAGES if "steps" in requested else ()),

@@ -74,12 +74,15 @@ def mark() -> Iterator[str]:
 
 
 @pytest.fixture
-def run(tmp_path: Path, mark: str) -> Run:
+def run(tmp_path: Path, mark: str, request: pytest.FixtureRequest) -> Run:
+    """An indirect parameter names the faults that the scenario declares."""
+    faults = frozenset(getattr(request, "param", ("slow_disk", "pause")))
+
     def in_world(main: Callable[[Stage], Awaitable[Any]]) -> Any:
         async def staged(world: Any) -> Any:
             return await main(Stage(world, mark))
 
-        return LocalBackend().execute(Settings(1, tmp_path / "scenario"), staged)
+        return LocalBackend().execute(Settings(1, tmp_path / "scenario", faults=faults), staged)
 
     return in_world
 

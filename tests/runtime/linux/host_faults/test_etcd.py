@@ -40,7 +40,9 @@ def with_etcd(tmp_path: Path, scenario: Scenario, *capabilities: str) -> None:
                 await scenario(world, etcd, await etcd.new_leader())
         return missing
 
-    missing = LocalBackend().execute(Settings(1, tmp_path), main)
+    missing = LocalBackend().execute(
+        Settings(1, tmp_path, faults=frozenset({"slow_disk", "skew"})), main
+    )
     if missing:
         pytest.skip(f"this machine cannot {', '.join(sorted(missing))}")
 

@@ -1,5 +1,7 @@
 """Slow and failing disks affect every sync call of every process of a node, and nothing else."""
 
+import os
+import signal
 import sys
 from typing import Any
 
@@ -17,6 +19,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
+from planc_runtime.linux.syscalls import seccomp
 
 pytestmark = [
     pytest.mark.system,
@@ -219,6 +222,40 @@ def test_signals_do_not_restart_the_delay(run: Run, compiled: Compiled) -> None:
         assert await new_lines(node.placement.log, 0) == ["0"]
         healed = await lease.heal()
         assert (healed.data["seen"], healed.data["delayed"]) == (1, 1)
+
+    run(main)
+
+
+@pytest.mark.parametrize("run", [("crash",)], indirect=True)
+def test_no_call_is_interrupted_without_a_disk_fault(run: Run, compiled: Compiled) -> None:
+    source = INTERRUPTED.replace("SA_RESTART", "0").replace("30000", "100")
+    source = source.replace("fsync(file);", "0; for (int n = 200; n--;) result |= fsync(file);")
+
+    async def main(stage: Stage) -> None:
+        node = await stage.program("n1", compiled(source))
+        (node.placement.data / "go").touch()
+        assert await new_lines(node.placement.log, 0) == ["0"]
+
+    run(main)
+
+
+@pytest.mark.parametrize("run", [("slow_disk",)], indirect=True)
+def test_a_signal_waits_for_a_slow_sync(run: Run, compiled: Compiled) -> None:
+    if seccomp.filter_flags(True) == seccomp.filter_flags(False):
+        pytest.skip("needs Linux 5.19")
+    source = INTERRUPTED.replace("SA_RESTART", "0").replace("30000", "0")
+
+    async def main(stage: Stage) -> None:
+        node = await stage.program("n1", compiled(source))
+        lease = await stage.world.set_disk("n1", DiskRule(delay=FOREVER))
+        (node.placement.data / "go").touch()
+        send, pid = stage.world._host_faults._send_state, node._pid()
+        while not (await send(node, {"what": "account"}))[1]["met"]["seen"]:
+            pass
+        os.kill(pid, signal.SIGALRM)
+        await eventually(lambda: procfs.read(pid).state == "D" or lines(node.placement.log))
+        await lease.heal()
+        assert await new_lines(node.placement.log, 0) == ["0"]
 
     run(main)
 

@@ -1,0 +1,31 @@
+"""The interception of system calls that a scenario's faults need, on `local` and `docker`.
+
+A program can notice it: a signal interrupts a call that waits for planc, even one that would never
+fail with EINTR otherwise. Nothing is therefore intercepted without a fault that needs it.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_vocabulary.io_steps import AT_STEP
+
+FILES = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
+"""Faults that require all changes to a node's files to be intercepted."""
+CLOCKS = frozenset({"skew", "jump", "drift"})
+SYNCS = FILES | {"slow_disk", "fail_fsync"}
+_LIMITS = frozenset({"exhaust_files", "limit_memory"})
+"""Faults whose effect is a refused request for a resource."""
+ANY = SYNCS | _LIMITS
+_NEED_SIGNALS = CLOCKS | {"pause", "throttle_cpu", AT_STEP}
+"""Faults that stop a process, as coverage does, or that hold a read, which a signal must end."""
+
+
+def watched(faults: frozenset[str], *, coverage: bool) -> dict[str, Any]:
+    """Return the settings of `HostFaultInjector.watch` that are the same for every node."""
+    found = dict.fromkeys(faults & _LIMITS, True)
+    if faults & SYNCS:
+        found["syncs"] = True
+    if faults & ANY and not (coverage or faults & _NEED_SIGNALS):
+        found["defers_signals"] = True
+    return found
