@@ -22,7 +22,6 @@ run: $(VENV)/.for-run
 	@if command -v go >/dev/null; then $(MAKE) --no-print-directory run-go; fi
 
 run-go: $(VENV)/.for-run
-	go build -C plans/counter/systems -buildvcs=false -cover -o bin/counter
 	$(BIN)/planc run plans/counter --on local --coverage --reports reports/go-run || [ $$? -ge 3 ]
 
 # Runs one folder of plans/, and installs its Python dependencies: make suite NAME=mesh [ON=sim]

@@ -7,6 +7,7 @@ that name.
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 SCRATCH_MARKER = ".planc-scratch"
@@ -16,6 +17,12 @@ _SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
 
 def is_report_directory(folder: Path) -> bool:
     return any((folder / name).is_file() for name in _REPORT_MARKERS)
+
+
+def is_cache_folder(folder: Path) -> bool:
+    """Return whether an interpreter or a build tool keeps there what it can make again."""
+    names = ("__pycache__", "node_modules", ".cache", ".gradle", ".npm")
+    return folder.name in names or os.path.exists(folder / "CACHEDIR.TAG")
 
 
 def is_private_folder(folder: Path) -> bool:

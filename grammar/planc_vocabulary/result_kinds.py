@@ -64,6 +64,7 @@ class ResultKind(StrEnum):
     KEY_NEVER_FOUND = "key_never_found"
     SESSION_LOST = "session_lost"
     UNDECODABLE = "undecodable"
+    BUILD_FAILED = "build_failed"
     PYTEST_ERROR = "pytest_error"
     """pytest failed the test outside its scenario, as in a fixture, or its process died."""
     UNEXPECTED_PASS = "unexpected_pass"

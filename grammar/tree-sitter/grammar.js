@@ -89,6 +89,7 @@ module.exports = grammar({
       $.setting_cwd,
       $.setting_user,
       $.setting_setup,
+      $.setting_build_command,
       $.setting_image,
       $.setting_build,
       $.setting_dockerfile,
@@ -126,6 +127,8 @@ module.exports = grammar({
     setting_user: $ => seq('user', $.text),
 
     setting_setup: $ => seq('setup', $.text),
+
+    setting_build_command: $ => seq('build', 'command', $.text),
 
     setting_image: $ => seq('image', $.text),
 

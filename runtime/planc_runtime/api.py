@@ -227,6 +227,7 @@ from planc_runtime.plan.node_targets import (
     spares,
     zone,
 )
+from planc_runtime.plan.project_root import project
 from planc_runtime.plan.quantity_and_sql_helpers import param, quantity, sql
 from planc_runtime.plan.requests import (
     command,
@@ -459,6 +460,7 @@ __all__ = [
     "plan",
     "plant",
     "pods",
+    "project",
     "python",
     "quantity",
     "query",

@@ -23,6 +23,10 @@ class CannotRun(PlancError):
     """The scenario could not start, for example because a port is in use or a node crashed."""
 
 
+class BuildFailed(CannotRun):
+    """The build command of a service failed, which says nothing about the service's behaviour."""
+
+
 class NotSupported(PlancError):
     """The backend lacks a capability, so the scenario is skipped."""
 

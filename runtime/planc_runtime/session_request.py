@@ -79,6 +79,8 @@ class SessionRequest:
     """The file of an `Exploration` of failure points, which the run continues."""
     quick_until: int | None = None
     """A line of the plan. The invariants across services before it end as soon as they hold."""
+    run_id: str = ""
+    """Sessions with the same id share their builds and pulls."""
     progress: str | None = None
     """The file that receives progress lines, or `-` for pytest's own output."""
     watchdog_fd: int | None = None

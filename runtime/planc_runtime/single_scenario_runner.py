@@ -32,6 +32,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         reports=request.reports,
         plant=request.plant,
         verdict_only=True,
+        run_id=request.run_id,
         allow_hosts=tuple(request.allow_hosts),
         stop_at=request.stop_at,
         quick_until=request.quick_until,

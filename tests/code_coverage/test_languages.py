@@ -226,7 +226,6 @@ def test_a_program_of_this_host_in_a_container(tmp_path):
 def test_the_example_of_make_run(tmp_path):
     shutil.copytree(Path(__file__).parents[2] / "plans/counter", tmp_path / "plans/counter")
     require_tools("go")
-    shell("go build -C plans/counter/systems -buildvcs=false -cover -o bin/counter", tmp_path)
 
     status, output = planc(tmp_path, "run", "--on", "local", "--coverage")
 

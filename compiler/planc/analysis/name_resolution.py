@@ -49,6 +49,8 @@ class NameResolver:
             return self.reference(symbol, node.span)
         if node.id == "history":
             return m.Reference(span=node.span, type="history", name="history", means="history")
+        if node.id == "project":
+            return m.Apply(span=node.span, type="text", function="project", arguments=())
         self.unknown_name(node, scope)
         return self.resolver.placeholder(node.span)
 

@@ -6,7 +6,7 @@ import os
 import posixpath
 import re
 from dataclasses import dataclass
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
@@ -17,10 +17,6 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 
 _MODE = re.compile(r"[0-7]{3,4}")
-_NO_DIRECTORY = (
-    'name a file in it. To run code where it is, write `needs binary app from path "bin/app"` '
-    'for a program or a start script, or `python "app.main:main"`'
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,8 +26,10 @@ class NodeFiles:
     modes: tuple[tuple[str, str], ...]
 
 
-def node_files(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) -> NodeFiles:
-    """Resolve every `file` line of a service."""
+def node_files(
+    resolver: ExpressionResolver, body: SettingsBlock, scope: Scope, *, is_built: bool
+) -> NodeFiles:
+    """Resolve every `file` line of a service. Its build may create the sources of copies."""
     lines = [(resolver.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
     body.unique([n.Name(line.path.span, name) for name, line in lines], f"{body.what} sets `file`")
     for name, line in lines:
@@ -43,7 +41,9 @@ def node_files(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) 
             if line.text is not None
         ),
         tuple(
-            (name, source(resolver, line.source)) for name, line in lines if line.source is not None
+            (name, _copied(resolver, line.source, is_built))
+            for name, line in lines
+            if line.source is not None
         ),
         tuple((name, mode(resolver, line.mode)) for name, line in lines if line.mode is not None),
     )
@@ -60,9 +60,23 @@ def check_place(resolver: ExpressionResolver, name: str, line: n.FileLine) -> No
         )
 
 
-def source(resolver: ExpressionResolver, node: n.Text) -> str:
-    """Return the path of a project file, relative to the project root."""
+def _copied(resolver: ExpressionResolver, node: n.Text, is_built: bool) -> str:
+    """Return the path of a project file or folder, relative to the project root."""
     text = resolver.plain(node, "the path")
+    if resolver.modules is not None and node.span.path in resolver.modules.project.files:
+        project = resolver.modules.project
+        root, name = project.root.resolve(), text.rstrip("/")
+        # Only the folder of the plan can be meant by a path that begins by leaving a folder.
+        if name.startswith("../"):
+            name = posixpath.normpath(posixpath.join(posixpath.dirname(node.span.path), name))
+        found = resolve(root, "" if text.startswith("../") else node.span.path, name)
+        if isinstance(found, PathError):
+            project.files[node.span.path].tried.update(found.tried)
+            real = {each: Path(os.path.realpath(root / each)) for each in found.tried}
+            inside = [each for each in real if real[each].is_relative_to(root)]
+            folders = [each for each in inside if os.path.isdir(real[each])]
+            if folders or (is_built and inside):
+                return folders[0] if folders else inside[-1]
     return find_source(resolver, text, node.span) or text
 
 
@@ -77,7 +91,10 @@ def find_source(resolver: ExpressionResolver, text: str, span: Span) -> str | No
     message = f"`{text}` is not a file in this project"
     help = "a path is relative to this file or to the project root, and must stay inside it"
     if any(os.path.isdir(resolver.modules.project.root / each) for each in found.tried):
-        message, help = f"`{text}` is a directory, but this setting takes one file", _NO_DIRECTORY
+        message, help = (
+            f"`{text}` is a directory, but this setting takes one file",
+            "name a file in it",
+        )
     resolver.problems.report("missing-file", span, message, help=help)
     return None
 

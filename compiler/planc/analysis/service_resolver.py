@@ -70,7 +70,9 @@ class _ServiceResolver:
         if self.base is None:
             self.check_program()
         body, node = self.body, self.node
-        files = node_files(self.resolver, body, self.scope)
+        build = self.build_command()
+        is_built = bool(build or (self.base and self.base.build_command))
+        files = node_files(self.resolver, body, self.scope, is_built=is_built)
         python = body.setting("python")
         return m.Service(
             span=node.span,
@@ -79,6 +81,7 @@ class _ServiceResolver:
             folder=self.symbol.file.folder,
             command=self.text("command"),
             python=body.python(python, "the program of a service") if python else None,
+            build_command=build,
             cwd=self.text("cwd"),
             setup=self.text("setup"),
             user=self.text("user"),
@@ -127,6 +130,11 @@ class _ServiceResolver:
                 f"{self.body.what} does not declare a program to run",
                 'add `command "..."`, `python "module:function"` or `image "NAME"`',
             )
+
+    def build_command(self) -> m.Expression | None:
+        """All nodes share one build, so it cannot refer to a node, a port or a parameter."""
+        node, scope = self.body.setting("build_command"), Scope(self.symbol.file)
+        return self.resolver.text(node, scope, "`build command`") if node else None
 
     def text(self, word: str) -> m.Expression | None:
         node = self.body.setting(word)

@@ -68,7 +68,7 @@ class SettingsBlock:
             self.problems.report(
                 "duplicate-setting",
                 duplicate.span,
-                f"{self.what} sets `{word}` twice",
+                f"{self.what} sets `{word.replace('_', ' ')}` twice",
                 first=lines[0].span,
             )
         return lines[0] if lines else None

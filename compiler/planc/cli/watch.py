@@ -15,6 +15,7 @@ from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_s
 from planc.runner.result import RunProgress, RunResult
 from planc.runner.selection import ScenarioFilter
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_vocabulary.text_sanitizer import sanitize
 
 POLL_INTERVAL = 0.05
 """Seconds between two checks of the files."""
@@ -42,6 +43,9 @@ class Watch:
                     self._run_changed(run_scenarios)
                 except UsageError as error:
                     print_error(error)
+                if outputs := self._tracker.end_round():
+                    names = ", ".join(outputs[:3]) + (" and others" if outputs[3:] else "")
+                    print(sanitize(f"ignoring {names}, which the runs seem to rewrite"))
                 if not self._stopped.is_set() and not self._tracker.has_edits():
                     _load_compiler()
                     files = self._tracker.file_count

@@ -291,6 +291,7 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     for field in ("command", "python", "cwd", "setup", "user", "status", "metrics", "stop"):
         compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
     compare_attribute(differ, "service", f"`entrypoint` of {name}", old, new, "entrypoint")
+    compare_attribute(differ, "service", f"`build command` of {name}", old, new, "build_command")
     before, after = old.image, new.image
     if before and after and before.context is not None and before.context == after.context:
         for field in ("dockerfile", "target"):

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import posixpath
+import re
 import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -27,6 +28,8 @@ from planc.diff.referenced_code_discovery import (
 from planc.diff.stack_files import NAMES_CONTAINER_INPUT
 
 SUFFIX = ".plan"
+_COPIES = re.compile(rb'"\s*from\s*"')
+"""Matches every plan that may copy a folder to its nodes."""
 _LINK, _FILES = "120000", ("100644", "100755")
 
 
@@ -146,7 +149,7 @@ class Repository:
         plans = {
             path: data[name]
             for path, name in blobs.items()
-            if NAMES_CONTAINER_INPUT.search(data[name])
+            if NAMES_CONTAINER_INPUT.search(data[name]) or _COPIES.search(data[name])
         }
         if plans:
             self._extract_stacks(plans, others, other_links, folder)

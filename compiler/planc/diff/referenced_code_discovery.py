@@ -8,6 +8,7 @@ comments and formatting.
 from __future__ import annotations
 
 import ast
+import os
 import posixpath
 import re
 import warnings
@@ -186,7 +187,8 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
 
 def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
     """Return the hash of each file of a reference, including the project files that it imports."""
-    if reference.role:
+    is_folder = reference.copied and os.path.isdir(os.path.join(files.root, reference.name))
+    if reference.role or is_folder:
         wanted = InputFilter(files.root, reference.name, reference.role, reference.dockerfile)
         # The entry for the input itself distinguishes an empty directory from unknown code.
         return {reference.name: "-"} | {

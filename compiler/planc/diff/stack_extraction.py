@@ -39,12 +39,14 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
 
 
 def _input_paths(plans: Mapping[str, bytes]) -> Iterator[str]:
-    """Yield the candidate paths of each build context, chart, values file and manifest."""
+    """Yield the candidate paths of each build context, copy, chart, values file and manifest."""
     for path, data in plans.items():
         for node in walk(parse(decode(data, path))[0]):
             match node:
                 case n.Setting(word="build" | "chart", arguments=(first, *_)):
                     yield from _candidates(path, (first,))
+                case n.FileLine(source=n.Text() as source):
+                    yield from _candidates(path, (source,))
                 case n.Setting(word="manifests" | "values_files", arguments=arguments):
                     yield from _candidates(path, arguments)
 

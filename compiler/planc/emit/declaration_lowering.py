@@ -66,7 +66,7 @@ class Declarations:
     def service(self, node: m.Service) -> list[Argument]:
         args = [Argument(Constant(node.name)), constant("folder", node.folder)]
         args += [keyword("compose", self.compose(node.compose))] if node.compose else []
-        args += self.exprs.options(command=node.command)
+        args += self.exprs.options(build_command=node.build_command, command=node.command)
         args += [constant("python", node.python)] if node.python else []
         args += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
         if node.image or node.entrypoint:

@@ -13,7 +13,7 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.prerequisite_collector import pod_fault_targets, user_code
+from planc.emit.prerequisite_collector import later_builds, pod_fault_targets, user_code
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
@@ -232,12 +232,14 @@ class _PlanModule(_Module):
             arguments.append(keyword("fault_targets", Dict(tuple(kinds))))
         if run := user_code(self.plan, node):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
+        if built := later_builds(self.plan, node):
+            arguments.append(keyword("builds", List(positional(*map(self.run, built)))))
         if self.states_facts:
             arguments.append(keyword("facts", lower_facts(facts_of(self.plan, node))))
         return spread(planc("scenario", *arguments))
 
-    def run(self, function: str | m.Client) -> Code:
-        """Lower a Python reference or a Python client."""
+    def run(self, function: str | m.Client | m.Service) -> Code:
+        """Lower a Python reference, or the name of a client or service."""
         if isinstance(function, str):
             return Constant(function)
         return Variable(self.names.allocate(function.key, identifier(function.name)))

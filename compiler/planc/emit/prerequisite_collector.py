@@ -26,6 +26,14 @@ def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
     return tuple(sorted(found.values(), key=_sort_key))
 
 
+def later_builds(plan: m.Plan, scenario: m.Scenario) -> list[m.Service]:
+    """Return the services with a build command that only the scenario's statements start."""
+    own = [plan.find(e.service.key) for cluster in scenario.own_clusters for e in cluster.members]
+    services = (*own, *m.upgraded_services(plan, scenario))
+    built = {e.key: e for e in services if isinstance(e, m.Service) and e.build_command}
+    return list(built.values())
+
+
 def _sort_key(code: str | m.Client) -> tuple[str, ...]:
     return (code,) if isinstance(code, str) else (code.name, code.key)
 

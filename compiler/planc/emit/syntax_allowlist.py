@@ -42,7 +42,7 @@ PLANC = frozenset(
         "mock", "route", "reply", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
-        "peers", "both", "either",
+        "peers", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "if_else", "record", "items",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",

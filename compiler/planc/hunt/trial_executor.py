@@ -36,7 +36,7 @@ from planc.project.project import Project
 from planc.runner.executors import ForkServerExecutor
 from planc.runner.pytest_supervisor import PytestSession
 from planc.runner.report_dir import scratch_dir
-from planc.runner.request import RunRequest
+from planc.runner.request import RunRequest, new_run_id
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
@@ -94,6 +94,7 @@ class LocalTrialExecutor:
         self._root = project.root.absolute()
         self._runner = runner
         self._scratch = scratch
+        self._run_id = new_run_id()
         self._compile_lock = threading.Lock()
         self._sessions: dict[PytestSession, bool] = {}
         """The running sessions, each with whether it replays a finding."""
@@ -178,6 +179,7 @@ class LocalTrialExecutor:
             backend=self.backend,
             allow_hosts=self._allow_hosts,
             root=self._root,
+            run_id=self._run_id,
             plant=planted_bug,
             render_reports=False,
             isolated=True,

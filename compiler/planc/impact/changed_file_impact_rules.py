@@ -72,7 +72,7 @@ class ChangedFiles:
         for role, outside in scenario.outside_inputs:
             if Path(posixpath.normpath(self._tree.root / path)).is_relative_to(outside):
                 return f"{path}, in a {role} of its containers"
-        if path in scenario.copies:
+        if any(path == each or is_below(path, each) for each in scenario.copies):
             return f"the file {path}, which is copied to its nodes"
         if path in scenario.helpers.files:
             return f"{path}, which its clients, steps or checks use"

@@ -39,8 +39,8 @@ class PlanFingerprint:
         return [name for name, text in self.tests.items() if before.tests.get(name) != text]
 
 
-def fingerprint_plans(result: Result) -> dict[str, PlanFingerprint]:
-    """Return the fingerprint of each plan, by path."""
+def fingerprint_plans(result: Result, sources: int = 0) -> dict[str, PlanFingerprint]:
+    """Return the fingerprint of each plan, by path. `sources` is a `SourceTracker.version`."""
     files = Inputs(result.root)
     libraries = {each.path: _without_lines(each) for each in result.modules if each.is_library}
     found = {}
@@ -49,6 +49,7 @@ def fingerprint_plans(result: Result) -> dict[str, PlanFingerprint]:
             head, *scenarios = _SCENARIO.split(_without_lines(plan))
             used = [libraries.get(path, "") for path in plan.uses]
             code = [f"{path} {files.hash(path)}" for path in _code_of(plan, files)]
+            code += [str(sources)] if "project_programs" in plan.index else []
             tests = {match[1]: text for text in scenarios if (match := _FUNCTION.search(text))}
             found[plan.path] = PlanFingerprint((head, *used, *code), tests)
     return found
@@ -75,11 +76,10 @@ def _code_of(plan: PlanResult, files: Inputs) -> list[str]:
     found: set[str] = set(index.get("compose_files", ()))
     for name, role, dockerfile in index.get("container_inputs", ()):
         found.update(files_of(CodeReference("", name, True, role, dockerfile), files))
-    found = {path for path in found if not os.path.isdir(os.path.join(files.root, path))}
     for path in (plan.path, *plan.uses):
         for reference in possible_references(files.data(path) or b"", posixpath.dirname(path)):
             found.update(files_of(reference, files))
-    return sorted(found)
+    return sorted(path for path in found if not os.path.isdir(os.path.join(files.root, path)))
 
 
 Stamps = Mapping[str, tuple[int, int, int] | None]

@@ -23,6 +23,7 @@ from planc.diff.stack_files import InputFilter
 from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
 from planc.impact.work_tree import WorkTree
 from planc.model.base import Part
+from planc.model.project_programs import may_run_project_files
 from planc.pipeline.diff_snapshots import snapshot
 
 _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
@@ -117,13 +118,14 @@ def _dependencies_of(
     nodes = files(each.python.partition(":")[0] for each in services if each.python)
     built: set[str] = set()
     programs = [f"`{text.strip()}`" for text in _commands(non_node_parts) if _SHELL.search(text)]
+    programs += [f"the build of `{each.name}`" for each in services if each.build_command]
     for service in services:
         command = " ".join(_strings(service.command))
         own = files(programs_in_command(command))
         if own:  # For example, `flask --app shop`.
             nodes |= own | files(words_of([command]))
         if service.command is None or (
-            (own or _is_installed(service)) and not _SHELL.search(command)
+            (own or not may_run_project_files(service)) and not _SHELL.search(command)
         ):
             continue
         if not _SHELL.search(command) and (module := _go_module(service, go)) is not None:
@@ -168,14 +170,6 @@ def _commands(parts: Iterable[Part]) -> Iterator[str]:
         match item:
             case m.ExecCall(command=command) | m.Service(setup=command) if command is not None:
                 yield " ".join(_strings(command))
-
-
-def _is_installed(service: m.Service) -> bool:
-    """Return whether a service's programs come from wheels or packages instead of the project."""
-    sources = [
-        source.form for need in service.needs if need.form == "binary" for source in need.sources
-    ]
-    return bool(sources) and "path" not in sources
 
 
 def _go_module(service: m.Service, modules: set[str]) -> str | None:

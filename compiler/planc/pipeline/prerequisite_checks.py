@@ -210,6 +210,8 @@ class Prerequisites:
         if self._has_image(service):
             return
         lacking = [need for need in service.needs if not self._is_installed(need, folders)]
+        if service.build_command is not None:
+            lacking = [need for need in lacking if all(e.form != "path" for e in need.sources)]
         for need in lacking:
             message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
             yield need.span, message, _install_hints(need)
@@ -217,7 +219,11 @@ class Prerequisites:
             message = "certificates need the Python package `cryptography`"
             yield service.span, message, "pip install 'planc[tls]'"
         environment = dict(service.env)
-        if self.backend != "sim" and service.command is not None:
+        if service.build_command is not None:
+            # The build may create any other program or module.
+            if self.backend != "sim" or service.command is None:
+                yield from self._program(service.build_command, [service])
+        elif self.backend != "sim" and service.command is not None:
             # The package of a missing server usually brings its setup program too.
             lacks_program = any(need.form == "binary" for need in lacking)
             setup = None if lacks_program else service.setup
@@ -239,7 +245,7 @@ class Prerequisites:
         self, service: m.Service, folders: tuple[Path, Path], *, is_installed: bool
     ) -> Iterator[Problem]:
         cwd, user = _static_text(service.cwd), _static_text(service.user)
-        is_static = _RUNTIME_PLACEHOLDER not in cwd and service.setup is None
+        is_static = _RUNTIME_PLACEHOLDER not in cwd and not (service.setup or service.build_command)
         if service.cwd and is_static and not any((folder / cwd).is_dir() for folder in folders):
             fix = "the path is relative to this file or to the project root"
             yield service.cwd.span, f"there is no directory `{cwd}`", fix
@@ -279,10 +285,13 @@ class Prerequisites:
                 yield command.span, f"there is no program `{name}`", declare_hint
         elif os.sep in name:
             provided_files = (each for s in services for each, _ in (*s.files, *s.copies))
-            is_provided = os.path.normpath(name) in map(os.path.normpath, provided_files)
-            if starts and not is_provided and services[0].setup is None:
+            is_provided = any(map(Path(name).is_relative_to, provided_files))
+            if starts and not (is_provided or services[0].setup or services[0].cwd):
                 message = f"there is no program `{name}` in the data directory of a node"
-                yield command.span, message, f"{declare_hint}, and write `{program}` here"
+                fix = f"{declare_hint}, and write `{program}` here"
+                if os.path.isfile(self.root / name):
+                    fix = 'run it in the project: cwd "{project}"'
+                yield command.span, message, fix
         elif not any("PATH" in dict(service.env) for service in services):
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
             binary_dirs = [str(each.parent) for each in found if each is not None]

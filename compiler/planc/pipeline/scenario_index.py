@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterator
 from itertools import product
 from typing import Any
 
 from planc import model as m
+from planc.model.project_programs import may_run_project_files
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import ON_PORT
@@ -27,11 +29,25 @@ def index(plan: m.Plan, tests: tuple[str, ...]) -> dict[str, Any]:
         "uses": list(plan.uses),
         "compose_files": list(plan.compose_files),
         "container_inputs": list(_container_inputs(plan)),
+        **_project_programs(plan),
         "scenarios": [
             _scenario(plan, scenario, test)
             for scenario, test in zip(plan.scenarios, tests, strict=True)
         ],
     }
+
+
+def _project_programs(plan: m.Plan) -> dict[str, list[str]]:
+    """Return an entry if services may run the project's files, with the paths that they declare."""
+    own = [e for e in plan.declarations if isinstance(e, m.Service) and may_run_project_files(e)]
+    paths = {
+        posixpath.normpath(posixpath.join(folder, source.name))
+        for service in own
+        for source in m.walk(service.needs)
+        if isinstance(source, m.Source) and source.form == "path" and not service.build_command
+        for folder in (service.folder, "")
+    }
+    return {"project_programs": sorted(paths)} if own else {}
 
 
 def _container_inputs(plan: m.Plan) -> Iterator[list[str | None]]:

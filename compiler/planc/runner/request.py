@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
 from planc.config import load_config
@@ -14,10 +14,16 @@ from planc_vocabulary.startup_tuning import session_variables
 from planc_vocabulary.system_calls.paths import relative_path
 
 
+def new_run_id() -> str:
+    return os.urandom(8).hex()
+
+
 @dataclass(frozen=True, kw_only=True)
 class RunRequest(SessionRequest):
     root: Path
     """The root of the project, which is the working directory of the run."""
+    run_id: str = field(default_factory=new_run_id, compare=False)
+    """Requests that are derived from this one belong to the same run."""
     modules: Sequence[Path] = ()
     """The generated modules to run."""
     pytest_args: Sequence[str] = ()

@@ -8,6 +8,7 @@ import planc_runtime.api as planc
 counter = planc.service(
     "counter",
     folder="plans/counter/systems",
+    build_command="go build -C plans/counter/systems -buildvcs=false -cover -o bin/counter",
     command=planc.text(
         "counter -listen ",
         planc.var("node")["ip"],
@@ -15,7 +16,10 @@ counter = planc.service(
         planc.var("port")["http"],
     ),
     ports={"http": 8000},
-    needs=[planc.binary("counter", path="bin/counter")],
+    needs=[
+        planc.binary("go", package="golang-go"),
+        planc.binary("counter", path="bin/counter"),
+    ],
     ready=planc.ready(planc.tcp_open("http"), within=10.0),
     plants={
         "lazy_log": planc.plant(

@@ -6,10 +6,13 @@ However a scenario ends, its faults are healed, its resources are closed and its
 from __future__ import annotations
 
 import asyncio
+import time
+import traceback
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
@@ -40,7 +43,7 @@ from planc_runtime.engine.verdicts.scenario_verdict import (
     is_scenario_error,
     record_error,
 )
-from planc_runtime.errors import OutOfTime, Overloaded, PlancError
+from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, Protection
@@ -78,7 +81,7 @@ class Lifecycle:
     reach: Reach
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
-        completed = False
+        completed, started = False, time.time()
         PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
             await self._set_up(parameters)
@@ -96,6 +99,7 @@ class Lifecycle:
                     body_end = self.context.now() if completed else None
                     await self._heal()
                     await self._check(body_end)
+                    self._mention_project_files(started)
                 finally:
                     self._store()
                 if completed:
@@ -166,6 +170,13 @@ class Lifecycle:
         except TimeoutError:
             if not early_end.expired():
                 raise
+        except AssertionError as error:
+            *_, (frame, _line) = traceback.walk_tb(error.__traceback__)
+            if frame.f_globals is not declaration.body.__globals__:
+                raise
+            # An `assert` in an ejected test is a check of its author, and no bug in planc.
+            failed = StepFailed(str(error) or "an assertion failed")
+            raise failed.with_traceback(error.__traceback__) from None
         finally:
             self.recorder.end_scenario = None
 
@@ -197,6 +208,12 @@ class Lifecycle:
         self.recorder.emit(
             "scenario", phase="done", verdict=self.recorder.summary.verdict.value, because=because
         )
+
+    def _mention_project_files(self, started: float) -> None:
+        if traits_of(self.topology.world.name).local_programs:
+            from planc_runtime.engine.startup.project_remarks import add_remarks
+
+            add_remarks(self.recorder.summary, self.topology, self.config, started)
 
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""

@@ -29,6 +29,8 @@ class ScenarioConfig:
     """The requests that planc has added in this run. Whatever sends one counts it here."""
     errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
     """The errors that the loads and the checks of this run got."""
+    built: set[tuple[str, ...]] = field(default_factory=set, kw_only=True, compare=False)
+    """The build commands that are known to have succeeded."""
     run: Run = Run.DECLARED
     fresh_keys: bool = False
     """True if the data of an earlier run has outlived its cluster."""

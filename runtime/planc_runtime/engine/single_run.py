@@ -24,6 +24,7 @@ from planc_runtime.engine.scenario_folder import (
     writing,
 )
 from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.verdicts import scenario_verdict
@@ -38,6 +39,7 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -71,6 +73,10 @@ def run_once(
     try:
         check_backend_allowed(declaration, options.backend)
         backend = find_backend(options.backend)
+        ProjectRoot.current = config.root
+        services = [each.service for cluster in declaration.clusters for each in cluster.members]
+        build_programs([*services, *declaration.builds], config)
+        began = time.perf_counter()
         allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         simulator = summary.simulator or CURRENT

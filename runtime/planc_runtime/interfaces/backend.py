@@ -130,6 +130,8 @@ class Traits:
     """The commands of nodes run on this host, so the engine applies a service's `user`."""
     compose: bool = True
     """False if the backend can never run a Compose stack, which is then not even read."""
+    builds: bool = True
+    """False if the programs of nodes are built elsewhere, so that no build command runs."""
 
 
 class Backend(Protocol):

@@ -149,6 +149,7 @@ class Service:
     """The Compose service that supplies every setting which this one lacks."""
     default_ready: Ready | None = None
     """The probe of a Compose service if neither it nor its image has a health check."""
+    build_command: Any = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Protocol
 
@@ -26,6 +26,7 @@ from planc_runtime.plan.entities import (
     NormalLinks,
     Plan,
     Schedule,
+    Service,
     StateMachine,
     Workload,
 )
@@ -70,6 +71,28 @@ class ScenarioDeclaration:
     """The facts that the compiler has emitted."""
     xfail: str = ""
     """The known bug because of which the scenario is expected to fail."""
+    builds: tuple[Service, ...] = ()
+    """See `scenario`."""
+    fixtures: Mapping[str, Any] = field(default_factory=dict)
+    """The values of `fixture_names` in one test."""
+
+    @property
+    def columns(self) -> list[str]:
+        return [name for names, _ in self.parameters for name in names]
+
+    @property
+    def fixture_names(self) -> list[str]:
+        """The parameters of an edited body that pytest must supply."""
+        return [
+            each.name
+            for each in list(inspect.signature(self.body).parameters.values())[1:]
+            if each.kind in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY)
+            if each.default is each.empty and each.name not in self.columns
+        ]
+
+    def with_fixtures(self, values: Mapping[str, Any]) -> ScenarioDeclaration:
+        fixtures = {name: values[name] for name in self.fixture_names}
+        return replace(self, fixtures=fixtures) if fixtures else self
 
     @cached_property
     def facts(self) -> Facts:
@@ -290,6 +313,7 @@ def scenario(
     user_code: Sequence[str | Client] = (),
     python: Sequence[str | Client] = (),
     fault_targets: Mapping[str, Sequence[str]] | None = None,
+    builds: Sequence[Service] = (),
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
@@ -297,7 +321,8 @@ def scenario(
     edited. `needs` lists the faults and sampled measures in earlier modules.
     `user_code` lists the Python functions and clients that it may run. `python` is the name of
     `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
-    which a kind of fault is confined, so that other pods get no agent for it.
+    which a kind of fault is confined, so that other pods get no agent for it. `builds` lists the
+    services that the body starts, so that their build commands run before the first node.
     """
     location = caller_location()
 
@@ -325,6 +350,7 @@ def scenario(
             units=units or {},
             location=location,
             fault_targets=fault_targets or {},
+            builds=tuple(builds),
             stated_facts=facts if facts and generated_from(location.file) else None,
         )
         if needs is not None or plan.version > 1:
@@ -349,11 +375,12 @@ class Runner:
 
 
 def _as_test(declaration: ScenarioDeclaration) -> Any:
-    def run(**parameters: Any) -> None:
-        Runner.run(declaration, parameters)
+    def run(**values: Any) -> None:
+        own = declaration.with_fixtures(values)
+        Runner.run(own, {name: each for name, each in values.items() if name not in own.fixtures})
 
     body = declaration.body
-    names = [name for columns, _ in declaration.parameters for name in columns]
+    names = [*declaration.columns, *declaration.fixture_names]
     kind = inspect.Parameter.POSITIONAL_OR_KEYWORD
     test: Any = run
     test.__name__, test.__qualname__ = body.__name__, body.__qualname__
@@ -363,6 +390,8 @@ def _as_test(declaration: ScenarioDeclaration) -> Any:
         co_filename=body.__code__.co_filename, co_firstlineno=body.__code__.co_firstlineno
     )
     test.__signature__ = inspect.Signature([inspect.Parameter(n, kind) for n in names])
+    if marks := getattr(body, "pytestmark", None):
+        test.pytestmark = marks
     setattr(test, DECLARATION, declaration)
     return test
 
@@ -395,9 +424,9 @@ def _parametrized(
     return decorate
 
 
-def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> dict[str, Expr]:
-    """Return the parameters of one test as the named values that the body takes."""
-    return {name: let(name, value) for name, value in parameters.items()}
+def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the arguments of the body: one test's parameters as named values, and its fixtures."""
+    return {**{name: let(name, each) for name, each in parameters.items()}, **declaration.fixtures}
 
 
 __all__ = ["Scenario", "ScenarioDeclaration", "Timeline", "bound", "cases", "for_values"]

@@ -112,7 +112,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
         mark := pyfuncitem.stash.get(xfailed_key, None)
     ):
         pytest.xfail(mark.reason)
-    summary = _run(pyfuncitem, declaration)
+    summary = _run(pyfuncitem, declaration.with_fixtures(pyfuncitem.funcargs))
     if summary.verdict is ScenarioVerdict.SKIPPED:
         pytest.skip(summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:
@@ -221,7 +221,7 @@ def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options
 
 def _parameters(item: pytest.Function, declaration: ScenarioDeclaration) -> dict[str, Any]:
     values = parameters_of(item)
-    return {name: values[name] for columns, _ in declaration.parameters for name in columns}
+    return {name: values[name] for name in declaration.columns}
 
 
 def _test(item: pytest.Function) -> Test:

@@ -66,7 +66,8 @@ class Session:
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         self._is_worker = hasattr(config, "workerinput")
-        self.run_id: str = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
+        own_id = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
+        self.run_id: str = self._request.run_id or own_id
         """The same in all workers of one session."""
         self._progress_file: IO[str] | None = None
         self._recorder: ResultRecorder | None = None

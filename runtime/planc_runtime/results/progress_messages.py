@@ -86,6 +86,7 @@ class ScenarioResult:
     known_bug: str = ""
     fails_any_run: bool = False
     """True if no gate may excuse the verdict."""
+    build_failed: bool = False
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -107,6 +108,7 @@ class ScenarioResult:
             added=summary.added_line(routine=False),
             known_bug=summary.known_bug,
             fails_any_run=summary.fails_any_run,
+            build_failed=summary.build_failed,
         )
 
     @property

@@ -289,8 +289,12 @@ class ScenarioSummary(Record):
     @property
     def fails_any_run(self) -> bool:
         """Whether the suite itself needs a fix, which no tolerated rate of failures excuses."""
-        kinds = (ResultKind.PYTEST_ERROR, ResultKind.UNEXPECTED_PASS)
+        kinds = (ResultKind.PYTEST_ERROR, ResultKind.UNEXPECTED_PASS, ResultKind.BUILD_FAILED)
         return any(each.kind in kinds for each in self.reasons)
+
+    @property
+    def build_failed(self) -> bool:
+        return any(each.kind is ResultKind.BUILD_FAILED for each in self.reasons)
 
     @property
     def logs(self) -> list[NodeSummary]:

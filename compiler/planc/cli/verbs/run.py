@@ -46,7 +46,7 @@ from planc.runner.pytest_node_id_parser import chosen_tests, without_tests
 from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.report_dir import lock_or_side_dir
 from planc.runner.report_pipeline import RunReports, preload, report_compile_errors
-from planc.runner.request import RunRequest
+from planc.runner.request import RunRequest, new_run_id
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
 from planc.runner.stack_backend import (
@@ -184,12 +184,14 @@ class _Run:
 
     def __post_init__(self) -> None:
         self.reports = RunReports(self.directory, self.project.root)
+        self.id = new_run_id()
         remove_stale_junit(self.directory.folder, self.project.root)
 
     def request(self) -> RunRequest:
         options = self.options
         return RunRequest(
             root=self.project.root,
+            run_id=self.id,
             modules=self.selection.compiled.modules,
             only=self.selection.only,
             shard=options.shard,

@@ -49,6 +49,9 @@ def classify_run(mutant: Mutant, result: RunResult) -> MutantResult:
 
     if failed := first_with("failed", MutantVerdict.FAILED):
         return failed
+    if any(each.build_failed for each in result.outcomes):
+        reason = "the build failed, so no scenario has tested it"
+        return MutantResult(mutant, MutantVerdict.INCONCLUSIVE, reason=reason)
     if result.interrupted:
         names = [f"{each.line}  {each.title}" for each in result.progress.running.values()]
         names += [f"{each.line}  {each.title}" for each in result.outcomes if not each.ok]

@@ -29,7 +29,7 @@ from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
 from planc.project.project import Compiled, CompiledPlan
 from planc.runner.executors import SubprocessExecutor
 from planc.runner.pytest_supervisor import on_stop_signal
-from planc.runner.request import RunRequest
+from planc.runner.request import RunRequest, new_run_id
 from planc.runner.result import RunResult
 
 REPORT_FILE = "source.json"
@@ -191,6 +191,8 @@ class _MutantRunner:
             modules=[copy / plan.module.absolute().relative_to(root) for plan in plans],
             reports=copy.with_name(f"{copy.name}-reports"),
             root=copy,
+            # Each mutant needs a build of its own.
+            run_id=new_run_id(),
             python_path=self._copies.python_path(copy, self._files),
             coverage=False,
         )

@@ -22,7 +22,13 @@ def command(launch: Launch, placement: Placement) -> list[str]:
     if launch.argv:
         env = {**os.environ, **launch.env}
         whose = f" of node {placement.name!r}"
-        return [find_program(launch.argv[0], placement.data, env, whose), *launch.argv[1:]]
+        name, *arguments = launch.argv
+        folder = launch.cwd if launch.cwd and (launch.cwd / name).exists() else placement.data
+        # The files of a launch are written after this.
+        copied = (placement.data / each for each, mode in launch.modes.items() if mode & 0o100)
+        if os.sep in name and folder / name in copied:
+            return [str(folder / name), *arguments]
+        return [find_program(name, folder, env, whose), *arguments]
     if launch.entry:
         # -P keeps files in the node's data directory from shadowing modules.
         return [

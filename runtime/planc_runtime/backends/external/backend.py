@@ -8,13 +8,14 @@ from typing import TypeVar
 from planc_runtime.backends.external.allowed_hosts import AllowedHosts
 from planc_runtime.backends.external.connection_guard import process_guard
 from planc_runtime.backends.external.world import ExternalWorld
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.backend import Settings, Traits, World
 
 T = TypeVar("T")
 
 
 class ExternalBackend:
     name = "external"
+    traits = Traits(builds=False)
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in a thread that can reach only the allowed hosts."""

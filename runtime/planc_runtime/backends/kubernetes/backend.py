@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from planc_runtime.backend_support import interruptible_loop
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.backend import Settings, Traits, World
 from planc_runtime.kubernetes.settings import RunSettings
 
 if TYPE_CHECKING:
@@ -17,6 +17,7 @@ T = TypeVar("T")
 
 class KubernetesBackend:
     name = "kubernetes"
+    traits = Traits(builds=False)
 
     def __init__(self, run: RunSettings | None = None, connect: Connect | None = None) -> None:
         """The defaults are the settings and the service account of the runner pod."""

@@ -5,6 +5,7 @@ process.
 from __future__ import annotations
 
 import asyncio
+import os
 import signal
 import time
 from collections.abc import Callable
@@ -131,11 +132,15 @@ class LocalNode:
                 self.log.path,
                 launch.coverage,
                 self.host_rules.states(),
-                self._files,
+                self._files and {**self._files, "shared": self._shared_folders(launch)},
                 self._proxy,
             )
         except CannotRun as error:
             raise CannotRun(f"node {place.name!r}: {error.message}") from None
+
+    def _shared_folders(self, launch: Launch) -> list[str]:
+        """Return the folders in which a node may keep data, although they are not its disk."""
+        return [os.path.realpath(each) for each in (*launch.path, launch.cwd) if each]
 
     async def stop(self) -> Evidence:
         """Stop the node according to its StopPolicy; see `Node.stop`."""

@@ -10,13 +10,13 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.errors import BuildFailed, CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages, World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
@@ -48,16 +48,45 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
             if choices and not any(
                 _is_installed(choice, folder, config.root) for choice in choices
             ):
+                _check_not_built(service, choices, config)
                 missing.setdefault(choices[0].name, (choices, folder))
                 affected_services[service.name] = None
-    if not missing:
-        return
+    if missing:
+        _raise_missing(missing, list(affected_services), config.root)
+
+
+def _check_not_built(
+    service: Service, choices: Sequence[BinaryNeed | ModuleNeed], config: ScenarioConfig
+) -> None:
+    """A program that the build should have made is an error, which a skip would hide."""
+    for need in () if service.build_command is None else choices:
+        if isinstance(need, BinaryNeed) and need.path and not (need.wheel or need.package):
+            raise BuildFailed(
+                f"the build of service {service.name!r} did not create {need.path}",
+                help=f"{config.line(service.location)}: the build runs in the project's root; "
+                f"correct its output, or the path in `needs binary {need.name}`",
+            )
+
+
+def check_installable_needs(service: Service, root: Path) -> None:
+    """Raise NotInstalled if a program that no build creates is missing, such as the compiler."""
+    folder = root / service.folder
+    for need in service.needs:
+        if isinstance(need, BinaryNeed) and not need.path and not _find(need, folder, root):
+            _raise_missing({need.name: ([need], folder)}, [service.name], root)
+
+
+def _raise_missing(
+    missing: Mapping[str, tuple[Sequence[BinaryNeed | ModuleNeed], Path]],
+    affected_services: Sequence[str],
+    root: Path,
+) -> NoReturn:
     message = (
         f"service{'s' * (len(affected_services) > 1)} {_join_names(affected_services)} "
         f"need{'s' * (len(affected_services) == 1)} "
         f"{_join_names(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
-    hints = _install_hints(list(missing.values()), config.root)
+    hints = _install_hints(list(missing.values()), root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
         raise CannotRun(message, help=hints)
     raise NotInstalled(f"{message}: {hints}", help=hints)

@@ -60,7 +60,7 @@ class LaunchBuilder:
         """
         peers = tuple(_peer(node) for node in nodes)
         services = dict.fromkeys(node.service for node in nodes if not node.external)
-        check_needs(services, self.config, self.world)
+        self._require_programs(list(services))
         for node in nodes:
             node.tls_files = self.certificates.paths(node)
             node.launch = self._launch(node, node.service, cluster.settings, peers)
@@ -77,8 +77,17 @@ class LaunchBuilder:
     def launch_of(self, node: ClusterNode, service: Service, settings: Mapping[str, Any]) -> Launch:
         """Return the launch of another version of a prepared node. Raises NotInstalled."""
         assert node.launch is not None
-        check_needs([] if node.external else [service], self.config, self.world)
+        self._require_programs([] if node.external else [service])
         return self._launch(node, service, settings, node.launch.info.peers)
+
+    def _require_programs(self, services: Sequence[Service]) -> None:
+        # A hand-written body may start a service that its declaration does not list.
+        if not traits_of(self.world.name).simulated and any(
+            each.build_command is not None for each in services
+        ):
+            with self.time_limit.suspended():
+                build_programs(services, self.config)
+        check_needs(services, self.config, self.world)
 
     def _launch(
         self,
@@ -114,6 +123,7 @@ class LaunchBuilder:
                 env = credential_variables(os.environ) | env
             return Launch(info, env=env, service=service.name)
         argv = self._argv(service, plant, scope)
+        copies = copies_of(service, self.config.root)
         return Launch(
             info=info,
             argv=with_user(service, argv, node, scope, self.world),
@@ -127,10 +137,11 @@ class LaunchBuilder:
             },
             files={
                 **render_templates(service.files, scope),
-                **copies_of(service, self.config.root),
+                **copies.texts,
                 **tls_files,
             },
             modes={
+                **copies.modes,
                 **{name: int(mode, 8) for name, mode in service.modes.items()},
                 **dict.fromkeys(tls_files, SECRET),
             },
@@ -187,6 +198,17 @@ class LaunchBuilder:
         if runs_from_image(service, self.world):
             return argv
         return (program_of(service, argv[0], self.config.root), *argv[1:])
+
+
+def build_programs(services: Iterable[Service], config: ScenarioConfig) -> None:
+    """Run the build commands that this backend needs. Raises BuildFailed or NotInstalled."""
+    for service in (each for each in services if each.build_command is not None):
+        traits = traits_of(config.options.backend)
+        # A simulation replaces the built program with the service's Python form.
+        if traits.builds and (not traits.simulated or (service.python and service.command is None)):
+            from planc_runtime.engine.startup.build_commands import build_once
+
+            build_once(service, config)
 
 
 def _host(placement: Placement, launch: Launch) -> str:

@@ -31,6 +31,7 @@ from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
+    BuildFailed,
     CannotRun,
     Inconclusive,
     NotInstalled,
@@ -164,6 +165,8 @@ def record_error(
             summary.verdict = ScenarioVerdict.ERROR
             message = error.message if where is None else f"{where}: {error.message}"
             summary.because = "\n".join(part for part in (message, error.help) if part)
+            if isinstance(error, BuildFailed):
+                summary.reasons.append(Reason(kind=ResultKind.BUILD_FAILED, text=error.message))
         case Exception():
             summary.verdict = ScenarioVerdict.ERROR
             message = "".join(traceback.format_exception_only(error)).strip()

@@ -68,7 +68,8 @@ class HostFaultInjector:
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
         "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
         further directories with their stores, and the "mounts" of `ContainerPaths`. With
-        "steps", the node's I/O steps are reported to a `RemoteStepWatch`.
+        "steps", the node's I/O steps are reported to a `RemoteStepWatch`. For "shared", see
+        `WriteInterceptor`.
         """
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker, self._errors)
@@ -81,7 +82,9 @@ class HostFaultInjector:
             }
             self._journals = [journal for journal in disks.values() if journal is not None]
             container = ContainerPaths(files["mounts"]) if "mounts" in files else None
-            self._writes = WriteInterceptor(self._broker, self._errors, disks, container)
+            self._writes = WriteInterceptor(
+                self._broker, self._errors, disks, container, files.get("shared", ())
+            )
             self._free_space = FreeSpaceHandler(self._broker, self._errors, disks, container)
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync

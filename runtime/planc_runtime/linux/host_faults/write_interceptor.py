@@ -10,7 +10,9 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from functools import lru_cache
+from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.backend_support.disk_errors import DiskErrors
@@ -22,6 +24,7 @@ from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+from planc_vocabulary.output_folders import is_cache_folder, is_in_scenario_folder
 
 _REMOVE_FOLDER = 0x200
 _ANONYMOUS = 0x20
@@ -46,7 +49,8 @@ class Write(NamedTuple):
 class WriteInterceptor:
     """The handler for calls that change files. It records them in the journals, if there are any.
 
-    `disks` has the resolved directories of the node's disk, each with its journal.
+    `disks` has the resolved directories of the node's disk, each with its journal. `shared` has
+    those of the project, whose files a power cut must not touch and therefore cannot test.
     """
 
     def __init__(
@@ -55,7 +59,9 @@ class WriteInterceptor:
         errors: DiskErrors,
         disks: Mapping[str, Journal | None],
         container: ContainerPaths | None = None,
+        shared: Sequence[str] = (),
     ) -> None:
+        self._shared = tuple(f"{folder}/" for folder in shared)
         self._broker = broker
         self._prefixes = tuple(f"{folder}/" for folder in disks)
         self._journals = [journal for journal in disks.values() if journal is not None]
@@ -205,6 +211,9 @@ class WriteInterceptor:
         descriptor = arguments[WRITTEN_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
         if not path.startswith(self._prefixes):
+            if self._journals and path.startswith(self._shared) and _is_data(path, self._shared):
+                self._journals[0].record_untracked(f"writes to {path}, outside `{{node.data}}`")
+                self._shared = ()
             return 0
         file_stat = caller.stat(descriptor)
         if name == "mmap":
@@ -275,6 +284,14 @@ class WriteInterceptor:
             journal.creating(path)
         if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
             journal.contents.changing(path, os.stat(path), 0, END)
+
+
+@lru_cache(maxsize=1024)
+def _is_data(path: str, shared: tuple[str, ...]) -> bool:
+    """Return False for the node's log, its coverage, and the caches of its tools."""
+    folders = (each for each in Path(path).parents if f"{each.parent}/".startswith(shared))
+    is_output = is_in_scenario_folder(Path(path)) or any(map(is_cache_folder, folders))
+    return os.path.isfile(path) and not is_output
 
 
 def open_flags(caller: Caller, name: str, arguments: tuple[int, ...]) -> int:

@@ -1,0 +1,117 @@
+"""The build commands of services, each of which runs once for all processes of a run."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import shlex
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+from planc_runtime.atomic_files import write_whole
+from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
+from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.build_process import BuildResult, run_build
+from planc_runtime.errors import BuildFailed
+from planc_runtime.plan.entities import Service
+from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.plan.scope import Scope
+from planc_runtime.results.redaction import Redactor
+from planc_vocabulary.program_lookup import on_path
+from planc_vocabulary.system_calls import locks
+
+_RECORDS = Path(".planc", "builds")
+_RECORD_SECONDS = 7 * 24 * 3600
+_SHOWN_LINES = 15
+"""From each end of the output: a compiler's first error matters most, and a build tool's last."""
+_SHELL_OPERATORS = frozenset({"&&", "||", "|", ">", ">>"})
+_USE_A_SHELL = """a command has no shell; for one, write `build command "sh -c '...'"`"""
+
+
+def build_once(service: Service, config: ScenarioConfig) -> None:
+    """Run a service's build, or repeat its result in this run. Raises BuildFailed."""
+    subject = f"{config.line(service.location)}: the build of service {service.name!r}"
+    argv = _arguments(service, subject)
+    if argv in config.built:
+        return
+    key = repr((config.options.run_id or os.urandom(8), argv))
+    record = config.root / _RECORDS / f"{hashlib.sha256(key.encode()).hexdigest()[:20]}.json"
+    if (result := _read(record)) is None:
+        program = _program(service, argv[0], config.root, subject)
+        # One lock for all commands, because builds of one project share intermediate files.
+        with _locked(record.parent):
+            if (result := _read(record)) is None:
+                _announce(f"building {service.name}: {shlex.join(argv)}", config)
+                result = run_build((program, *argv[1:]), config.root)
+                _write(record, result)
+    if result.failure:
+        message = f"{subject} failed: `{shlex.join(argv)}` {result.failure}"
+        raise BuildFailed(message, help=_excerpt(result.output, config.folder / "build.log"))
+    config.built.add(argv)
+
+
+def _arguments(service: Service, subject: str) -> tuple[str, ...]:
+    try:
+        argv = render_argv(service.build_command, Scope())
+    except ValueError:
+        argv = ()
+    if not argv:
+        raise BuildFailed(f"{subject} is empty or has an unclosed quote", help="correct it")
+    # The first program might ignore the rest, and succeed without building anything.
+    if operator := next((each for each in argv if each in _SHELL_OPERATORS), None):
+        raise BuildFailed(f"{subject} contains `{operator}`", help=_USE_A_SHELL)
+    return argv
+
+
+def _program(service: Service, name: str, root: Path, subject: str) -> str:
+    declared = program_of(service, name, root)
+    if found := root / declared if os.sep in declared else on_path(name):
+        return str(found)
+    check_installable_needs(service, root)
+    fix = _USE_A_SHELL if "=" in name or name == "cd" else "install it where the scenarios run"
+    raise BuildFailed(f"{subject} needs `{name}`, which is not on the PATH", help=fix)
+
+
+def _announce(text: str, config: ScenarioConfig) -> None:
+    if (listener := config.options.progress) is not None:
+        listener({"kind": "image", "text": Redactor(secret_values()).data(text), "milestone": True})
+
+
+def _excerpt(output: str, log: Path) -> str:
+    lines = output.strip("\n").splitlines()
+    with suppress(OSError):
+        write_whole(log, output)
+    if (omitted := len(lines) - 2 * _SHOWN_LINES) > 1:
+        lines[_SHOWN_LINES:-_SHOWN_LINES] = [f"({omitted:,} more lines are in {log})"]
+    return "\n".join(f"    {line[:500]}" for line in lines)
+
+
+@contextmanager
+def _locked(folder: Path) -> Iterator[None]:
+    with ExitStack() as stack:
+        # A read-only project, or a file system without locks, builds without the lock.
+        with suppress(OSError):
+            folder.mkdir(parents=True, exist_ok=True)
+            descriptor = locks.open_lock_file(folder / "lock")
+            stack.callback(os.close, descriptor)
+            locks.lock(descriptor)
+        yield
+
+
+def _read(record: Path) -> BuildResult | None:
+    try:
+        return BuildResult(*json.loads(record.read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError):
+        return None
+
+
+def _write(record: Path, result: BuildResult) -> None:
+    with suppress(OSError):
+        write_whole(record, json.dumps(Redactor(secret_values()).data(list(result))))
+        for each in record.parent.glob("*.json"):
+            if time.time() - each.stat().st_mtime > _RECORD_SECONDS:
+                each.unlink()

@@ -1,0 +1,60 @@
+"""The files that a node's command names, directly or through a start script."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from planc_runtime.engine.nodes.program_lookup import program_of
+from planc_runtime.interfaces.node import Launch
+from planc_runtime.plan.entities import Service
+
+PACKAGE_MANAGERS = ("npm", "npx", "pnpm", "yarn", "bun")
+_WORD = re.compile(r"""[^\s'"`=:;,&|()<>]+""")
+_SHELL_SCRIPT = re.compile(rb"#!.*sh\b")
+_COMMENT = re.compile(r"^\s*#.*", re.MULTILINE)
+_SCRIPT_BYTES = 1 << 16
+
+
+def words_in(texts: Iterable[str]) -> list[str]:
+    """Return arguments and their parts, such as those of `sh -c '...'` and `--config=a.yaml`."""
+    return list(dict.fromkeys(e for text in texts for e in (text, *_WORD.findall(text)) if e))
+
+
+def named_files(launch: Launch, service: Service, root: Path) -> list[Path]:
+    """Return existing files. The original stands for a copy in the data directory."""
+    folder = launch.cwd or launch.info.data
+
+    def locate(word: str) -> Path:
+        path = folder / program_of(service, word, root)
+        for name, source in service.copies.items():
+            if path.is_relative_to(copy := launch.info.data / name):
+                return root / source / path.relative_to(copy)
+        return path
+
+    words = words_in(launch.argv or ())
+    if any(os.path.basename(each) in PACKAGE_MANAGERS for each in words):
+        words += words_in(_package_scripts(locate("package.json"), words))
+    found = list(filter(os.path.isfile, map(locate, words)))
+    for script in list(found):
+        for word in words_in(_shell_text(script)):
+            # Scripts often name a file from their own folder, as in "$(dirname "$0")/api".
+            found += [locate(word), script.parent / word.lstrip("/")]
+    return list(dict.fromkeys(filter(os.path.isfile, found)))
+
+
+def _package_scripts(manifest: Path, names: list[str]) -> Iterator[str]:
+    with suppress(OSError, ValueError, LookupError, TypeError):
+        scripts = json.loads(manifest.read_bytes())["scripts"]
+        yield from (str(scripts[name]) for name in names if name in scripts)
+
+
+def _shell_text(path: Path) -> Iterator[str]:
+    with suppress(OSError), path.open("rb") as file:
+        data = file.read(_SCRIPT_BYTES)
+        if path.suffix == ".sh" or _SHELL_SCRIPT.match(data):
+            yield _COMMENT.sub("", data.decode("utf-8", "replace"))

@@ -1,0 +1,88 @@
+"""Remarks on nodes that run the project's files: old programs, missing files and stray data."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+
+from planc_runtime.code_coverage.source_tree import SourceTree
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.program_lookup import runs_from_image
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.command_files import named_files
+from planc_runtime.engine.startup.stale_programs import newer_source
+from planc_runtime.engine.startup.start_advice import start_advice
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.output_folders import (
+    is_cache_folder,
+    is_in_scenario_folder,
+    is_report_directory,
+)
+from planc_vocabulary.source_languages import language_of
+
+_MAX_FILES = 5000
+
+
+def add_remarks(
+    summary: ScenarioSummary, topology: Topology, config: ScenarioConfig, started: float
+) -> None:
+    """Call this after the scenario, because a start script may build the program itself."""
+    own = [each for each in topology.nodes() if not each.external and not each.spare]
+    nodes = [each for each in own if not runs_from_image(each.service, topology.world)]
+    if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
+        advice = (start_advice(each, config) for each in nodes)
+        summary.because = "\n".join([summary.because, *dict.fromkeys(filter(None, advice))])
+    nodes = list({each.service: each for each in nodes if each.starts}.values())
+    tree = SourceTree(config.root)
+    found = list(_old_programs(nodes, tree))
+    if not config.options.verdict_only:
+        found += _stray_data(nodes, tree, started)
+    # The terminal shows only the first remarks.
+    summary.remarks[:0] = dict.fromkeys(found)
+
+
+def _old_programs(nodes: Sequence[ClusterNode], tree: SourceTree) -> Iterator[str]:
+    for node in nodes:
+        if node.launch is None or node.service.build_command is not None:
+            continue
+        for file in named_files(node.launch, node.service, tree.root):
+            if (name := tree.name_of(file)) and (source := newer_source(name, tree)):
+                yield (
+                    f"{name} is older than {source}; build it again, or give the service "
+                    f'{node.service.name} a `build command "..."`'
+                )
+
+
+def _stray_data(nodes: Sequence[ClusterNode], tree: SourceTree, started: float) -> Iterator[str]:
+    folders = {e.launch.cwd.resolve(): e for e in nodes if e.launch and e.launch.cwd}
+    for folder, node in folders.items():
+        if folder.is_relative_to(tree.root) and not is_in_scenario_folder(folder):
+            files = islice(_data_files(folder, tree), _MAX_FILES)
+            if changed := next((each for each in files if _was_written(each, started)), None):
+                yield (
+                    f"{changed.relative_to(tree.root)} changed while {node.service.name} ran in "
+                    "the project; keep data in `{node.data}`, or all nodes and scenarios share it"
+                )
+
+
+def _data_files(folder: Path, tree: SourceTree) -> Iterator[Path]:
+    for parent, folders, files in os.walk(folder):
+        inner = (Path(parent, each) for each in folders)
+        folders[:] = [
+            each.name
+            for each in inner
+            if os.access(each, os.R_OK | os.X_OK) and not is_cache_folder(each)
+            if not is_report_directory(each) and tree.may_contain_source(each)
+        ]
+        edited = {e for e in files if language_of(e) or e.endswith(".plan") or e.startswith(".")}
+        yield from (Path(parent, each) for each in files if each not in edited)
+
+
+def _was_written(file: Path, since: float) -> bool:
+    with suppress(OSError):
+        return file.stat().st_mtime > since
+    return False
