@@ -40,6 +40,12 @@ class ResultKind(StrEnum):
     CRASH_LOOP = "crash_loop"
     NOT_SERVING = "not_serving"
     """A request kept failing after the faults were healed."""
+    SUITE_FAILED = "suite_failed"
+    """The test command of a workload failed."""
+    SUITE_UNDECIDED = "suite_undecided"
+    """It succeeded, but tested nothing or missed its fault."""
+    SUITE_UNUSABLE = "suite_unusable"
+    """It cannot pass twice without a fault, so a hunt cannot use it."""
     RUNAWAY = "runaway"
     """The nodes exceeded the run's budget. As a reason, they were about to when it was stopped."""
     HAND_BACK = "hand_back"
@@ -83,3 +89,5 @@ class ResultKind(StrEnum):
 
 LOST, DUPLICATED, LATE = "lost", "duplicated", "late"
 """Symptoms that several checks share. Others are the names of anomalies, exceptions and signals."""
+LEFT_OUT = "tests_left_out"
+"""The key in the data of a result under which the ignored tests are listed with their reasons."""

@@ -506,6 +506,8 @@ module.exports = grammar({
       $.steps,
       $.setting_operations,
       $.setting_timeout,
+      $.setting_command,
+      $.setting_env,
       $.subscribers,
     ),
 

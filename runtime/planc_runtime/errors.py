@@ -55,6 +55,10 @@ class Aborted(Inconclusive):
     """An `abort when` condition held."""
 
 
+class UnusableSuite(Inconclusive):
+    """The test command of a workload cannot pass twice without a fault."""
+
+
 class Overloaded(Inconclusive):
     """A deadline was missed, but a busy host may explain it."""
 

@@ -19,6 +19,8 @@ ONCE_OPTION = "--once"
 """Makes a fork server become the session of its first request."""
 TERMINAL_VARIABLE = "PLANC_TERMINAL"
 """Set in the environment of a session if the runner can hand its terminal to a debugger."""
+JUNIT_VARIABLE = "PLANC_JUNIT"
+"""It is set for the test command of a workload, whose pytest must not run plans in turn."""
 ANY_CHECK = 0
 """The value of `stop_at` that ends a scenario at its first violation, including an exit."""
 _PREFIX = "planc_"

@@ -43,7 +43,7 @@ from planc.syntax import nodes as n
 
 _EMITTED_DECLARATIONS = (
     m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
-    m.Schedule,
+    m.Schedule, m.Suite,
 )  # fmt: skip
 
 

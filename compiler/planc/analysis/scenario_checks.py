@@ -20,6 +20,7 @@ from planc_vocabulary.measures import MEASURES
 
 _FAULT_MEASURES = ("recovery",)
 _FAULT_WINDOWS = ("during faults", "before faults", "after heal")
+_NEEDS_CLIENT = "planc does not see the requests of a `command`; use a workload with a `client`"
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
@@ -273,8 +274,11 @@ class _ScenarioChecker:
 
     def check_records(self) -> None:
         """Check that a scenario with history or measure expectations has a workload or a call."""
-        if any(
-            isinstance(each, m.Run | m.ClientCall | m.Explore | m.PythonCall) for each in self.items
+        suites = {each.key for each in self.needed if isinstance(each, m.Suite)}
+        runs = [each for each in self.items if isinstance(each, m.Run)]
+        self.check_suites(suites, runs)
+        if any(not e.workloads or {w.key for w in e.workloads} - suites for e in runs) or any(
+            isinstance(each, m.ClientCall | m.Explore | m.PythonCall) for each in self.items
         ):
             return
         for each in self.items:
@@ -286,8 +290,16 @@ class _ScenarioChecker:
                     "nothing-recorded",
                     each.span,
                     "this scenario records no operations to check",
-                    help="run a workload: run WORKLOAD for 30s",
+                    help=_NEEDS_CLIENT if suites else "run a workload: run WORKLOAD for 30s",
                 )
+
+    def check_suites(self, suites: set[str], runs: list[m.Run]) -> None:
+        """Check that a test command is only run, and without a rate."""
+        allowed = {id(each) for run in runs if run.rate is None for each in run.workloads}
+        for each in self.items if suites else ():
+            if isinstance(each, m.Reference) and each.key in suites and id(each) not in allowed:
+                message = f"`{each.name}` runs a command, so it has no rate, measures or history"
+                self.problems.report("client-or-command", each.span, message, help=_NEEDS_CLIENT)
 
     def check_operations(self) -> None:
         """Check that the operation in a measure such as `latency of write` exists."""

@@ -44,7 +44,7 @@ def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
                 found.setdefault(symbol.key)
             elif symbol.kind in ("workload", "machine"):
                 model = symbol.model
-                if isinstance(model, m.Workload | m.StateMachine) and model.cluster:
+                if isinstance(model, m.Workload | m.Suite | m.StateMachine) and model.cluster:
                     found.setdefault(model.cluster.key)
     if not found and len(file.clusters) == 1:
         return [file.clusters[0].key]

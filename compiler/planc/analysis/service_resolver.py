@@ -15,7 +15,7 @@ from planc.analysis.node_file_resolver import node_files
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.protocols import grpc
 from planc.analysis.scope import Local, Scope
-from planc.analysis.settings_reader import SettingsBlock, key_of
+from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
 from planc.analysis.tls_settings_resolver import tls_words
 from planc.analysis.tolerance_resolver import tolerance
@@ -141,16 +141,7 @@ class _ServiceResolver:
         return self.resolver.text(node, self.scope, f"`{word}`") if node else None
 
     def pairs(self, word: str, lines: list[n.Setting]) -> Pairs:
-        """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
-        names = [
-            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.resolver))
-            for line in lines
-        ]
-        self.body.unique(names, f"{self.body.what} sets `{word}`")
-        return tuple(
-            (name.id, self.resolver.text(line.arguments[1], self.scope, f"`{word} {name.id}`"))
-            for name, line in zip(names, lines, strict=True)
-        )
+        return self.body.pairs(word, lines, self.scope)
 
     def read_ports(self) -> tuple[tuple[str, int], ...]:
         self.body.unique(

@@ -6,7 +6,9 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import TypeVar
 
+from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
@@ -85,6 +87,20 @@ class SettingsBlock:
                     first=seen[name.id],
                 )
             seen.setdefault(name.id, name.span)
+
+    def pairs(
+        self, word: str, lines: list[n.Setting], scope: Scope
+    ) -> tuple[tuple[str, m.Expression], ...]:
+        """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
+        names = [
+            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.resolver))
+            for line in lines
+        ]
+        self.unique(names, f"{self.what} sets `{word}`")
+        return tuple(
+            (name.id, self.resolver.text(line.arguments[1], scope, f"`{word} {name.id}`"))
+            for name, line in zip(names, lines, strict=True)
+        )
 
     def missing(self, name: str, span: Span, message: str, help: str) -> None:
         """Report a missing setting, unless a line with a syntax error may contain it."""

@@ -21,7 +21,7 @@ from planc_vocabulary.operation_verbs import STEPS, VERBS, canonical_verb
 from planc_vocabulary.protocols import get_protocol
 
 
-def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
+def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | m.Suite | None:
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
     return _WorkloadResolver(resolver, symbol, symbol.node).model()
@@ -37,8 +37,15 @@ class _WorkloadResolver:
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
         self.subscribers: tuple[m.Subscribers, ...] = ()
 
-    def model(self) -> m.Workload | None:
+    def model(self) -> m.Workload | m.Suite | None:
         cluster = self.resolver.names.declared(self.node.cluster, self.scope, "cluster")
+        if self.body.settings("command"):
+            from planc.analysis.suite_resolver import suite
+
+            return suite(self.body, self.symbol, cluster)
+        for line in self.body.settings("env"):
+            message = f"`env` applies to a `command`, but {self.body.what} has none"
+            self.body.missing("client-or-command", line.span, message, "remove this line")
         client = self.client()
         self.subscribers = subscribers(self.body, self.scope, client, cluster)
         mix = self.mix(client)
@@ -97,7 +104,7 @@ class _WorkloadResolver:
                 "workload-without-client",
                 self.node.name.span,
                 f"{self.body.what} does not name a client",
-                "add `client NAME`",
+                'add `client NAME`, or `command "..."` to run your own tests',
             )
         if isinstance(node, n.Name | n.Attribute):
             return self.resolver.names.declared(node, self.scope, "client")

@@ -209,6 +209,12 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
 
+def compare_suites(differ: Differ, old: m.Suite, new: m.Suite) -> None:
+    for field in ("cluster", "command", "timeout"):
+        compare_attribute(differ, "workload", f"`{field}` of `{new.name}`", old, new, field)
+    compare_mapping(differ, "workload", f"`env` of `{new.name}`", old, new, "env")
+
+
 def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     """Compare the timeouts of two workloads, which default to those of their clients."""
     if differ.same(old.timeout, new.timeout, EMPTY_SCOPE):
@@ -568,6 +574,7 @@ def listed(
 
 _COMPARATORS: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] = {
     m.Workload: compare_workloads,
+    m.Suite: compare_suites,
     m.Service: compare_services,
     m.Client: compare_clients,
     m.FaultDeclaration: compare_fault_declarations,
@@ -578,6 +585,7 @@ _COMPARATORS: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] =
 _KIND: dict[type[m.AnyDeclaration], str] = {
     m.Cluster: "cluster",
     m.Workload: "workload",
+    m.Suite: "workload",
     m.Service: "service",
     m.Client: "client",
     m.FaultDeclaration: "fault",

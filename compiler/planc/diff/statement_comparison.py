@@ -61,7 +61,12 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
         verdict, caveat = compare_replacement(differ, old.workloads[0], new.workloads[0])
     shown = [", ".join(each.name for each in part.workloads) for part in (old, new)]
     differ.add(verdict, "load", "the load", texts=(shown[0], shown[1]), lines=lines, caveat=caveat)
-    if old.until is not None and new.until is not None:
+    has_suite = any(isinstance(differ.old.declarations.get(e.key), m.Suite) for e in old.workloads)
+    if has_suite and (old.duration is None) != (new.duration is None):
+        # With a duration, the failures of a test command under faults no longer count.
+        verdict = WEAKER if old.duration is None else DIFFERENT
+        differ.add(verdict, "expectation", "the run of the test command", old, new, scope)
+    elif old.until is not None and new.until is not None:
         verdict = strictness.compare_amounts(
             *differ.forms(old.duration, new.duration, scope), WEAKER
         )

@@ -30,7 +30,15 @@ from planc_vocabulary.operation_semantics import infer_from_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
 Assigned = (
-    m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.StateMachine | m.Schedule
+    m.Let
+    | m.Service
+    | m.Cluster
+    | m.Client
+    | m.Workload
+    | m.Suite
+    | m.Mock
+    | m.StateMachine
+    | m.Schedule
 )
 
 
@@ -53,6 +61,10 @@ class Declarations:
                 return planc("client", *self.client(node))
             case m.Workload():
                 return planc("workload", *self.workload(node))
+            case m.Suite():
+                args = self.exprs.options(on=node.cluster, command=node.command)
+                args += self.pairs("env", node.env) + self.numbers(timeout=node.timeout)
+                return planc("suite", Constant(node.name), *args)
             case m.Mock():
                 return planc("mock", *self.mock(node))
             case m.StateMachine():

@@ -101,6 +101,8 @@ class BaseScenario:
     """The operations of the target load."""
     declared_names: frozenset[str] = frozenset()
     """The names that the plan and its libraries declare."""
+    suites: frozenset[str] = frozenset()
+    """The workloads with a test command, as the scenario names them."""
 
     @property
     def location(self) -> str:
@@ -117,7 +119,7 @@ class BaseScenario:
 
     @property
     def has_checks(self) -> bool:
-        return bool(self.invariants or self.has_flow_checks) or any(
+        return bool(self.invariants or self.has_flow_checks or self.suites) or any(
             isinstance(each, CHECKS) for each in walk(tuple(self.step_nodes()))
         )
 

@@ -14,7 +14,7 @@ from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load, Step
 from planc.hunt.case_expansion import expand_cases
-from planc.hunt.check_selection import explain_checks, explain_flow_checks
+from planc.hunt.check_selection import explain_checks, explain_flow_checks, explain_suites
 from planc.hunt.cluster_retention import retaining_steps
 from planc.hunt.cluster_variants import apply_cluster_variants, collect_cluster_variants
 from planc.hunt.compose_stacks import with_compose_links
@@ -45,6 +45,7 @@ from planc.hunt.statement_filter import (
     retained_parts,
     select_statements,
 )
+from planc.hunt.suite_steps import load_candidates, with_suites_as_invariants
 from planc.hunt.syntax_node_helpers import (
     GENERATED,
     declared_name,
@@ -210,8 +211,12 @@ class _PlanLoader:
         invariants = self._facts.invariants.for_clusters(clusters, names.clusters)
         selected = [each for each in select_statements(node, has_faults) if each not in invariants]
         runs = [each for each in selected if isinstance(each, n.Run)]
+        symbols = self._facts.build.analyzer.files[plan.path]
+        named = {each.id: symbols.find(each.id) for run in runs for each in run.workloads}
+        suites = [name for name, e in named.items() if e and isinstance(e.model, m.Suite)]
         target = max(
-            runs, key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS)
+            load_candidates(runs, suites),
+            key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS),
         )
         steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
@@ -236,7 +241,7 @@ class _PlanLoader:
         operations = tuple(sent_operations(self._facts.build, plan, target, names.translate))
         libraries = tuple(names.uses((*roots, *declarations)))
         uses = tuple(map(names.unhidden, libraries))
-        return BaseScenario(
+        base = BaseScenario(
             plan=plan.path,
             line=node.span.line,
             title=scenario.name,
@@ -273,9 +278,10 @@ class _PlanLoader:
             sources=sources,
             has_faults=has_faults,
             planned_workloads=tuple(e for e in declarations if isinstance(e, n.Workload)),
-            notes=(*notes, *flow_notes),
+            notes=(*notes, *flow_notes, *explain_suites(suites, runs, target)),
             has_flow_checks=bool(flow_notes),
             operations=operations,
+            suites=frozenset(suites),
             declared_names=frozenset(
                 filter(
                     None,
@@ -283,6 +289,7 @@ class _PlanLoader:
                 )
             ),
         )
+        return with_suites_as_invariants(base) if suites else base
 
     def _own_schedule(self, run: n.Run) -> Iterator[ScheduledFault]:
         """Yield the actions during a load, except checks and faults that planc.yaml overrides."""

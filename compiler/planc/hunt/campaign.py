@@ -100,7 +100,7 @@ class Hunt:
         if request.only_points and not any(base.operations for base in self.bases):
             raise UsageError(
                 "these plans send no operation, so they have no failure points",
-                "add a `run` with a workload to a scenario",
+                "add a `run` with a workload to a scenario; it needs a `client`, not a `command`",
             )
         selected = {base.location for base in self.bases}
         for location in (base.location for base in bases if base.location not in selected):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from planc import model as m
@@ -31,6 +31,17 @@ def explain_flow_checks(plan: m.Plan, workloads: Iterable[m.Workload]) -> Iterat
             is_sent = not workload.mix or dict(workload.mix).get(each.name)
             if is_sent and any(isinstance(part, m.FlowExpect) for part in m.walk(each)):
                 yield CheckNote(f"{client.name}.{each.name}", True, "each `expect` of this flow")
+
+
+def explain_suites(
+    suites: Iterable[str], runs: Sequence[n.Run], target: n.Run
+) -> Iterator[CheckNote]:
+    later = {each.id for run in runs[runs.index(target) :] for each in run.workloads}
+    for name in suites:
+        if name in later:
+            yield CheckNote(name, True, "each test that passes before a fault must pass after it")
+        else:
+            yield CheckNote(name, False, "it comes before the load")
 
 
 def explain_checks(

@@ -21,6 +21,7 @@ from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, UNFINISHED, TrialResult, TrialViolation
 from planc.hunt.unclaimed_faults import unclaimed_needs, with_claimed_faults
+from planc_vocabulary.result_kinds import ResultKind
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
@@ -43,9 +44,12 @@ _NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
 _CONTROL_RUNS = 3
 """A bug that depends on timing may not show in the first run without the planted bug."""
 _EPISODE_FAILURES = 2
+_MORE_TESTS = 4000
+"""Milliseconds that stand for the executions of a test command after the load."""
 _FIXED_COST = 5
 _PASSING_SHARE = 0.3
 _NOT_CONTROLLED = "Its controls have not run, because the hunt ended."
+_FLAKY = "it failed only once, so the tests may be flaky"
 _NOT_SHRUNK = "It is not shrunk, because the hunt ended."
 
 
@@ -102,6 +106,8 @@ class _Confirmation:
         self._is_triggered = trial.script is not None
         self._is_cut_short = False
         self._catches = False
+        self._doubt = ""
+        """Why the failure of a test command would be that of the tests, not of the service."""
         self._is_need_proven = self._is_triggered
         """Whether the final schedule has passed with claimed faults in place of unclaimed ones."""
 
@@ -126,6 +132,9 @@ class _Confirmation:
             notes += self._control_without_bug()
             notes += self._control_without_faults()
             notes += [*self._describe_lost_files(), *self._describe_replays()]
+        if self._doubt and self._violation.kind is ResultKind.SUITE_FAILED:
+            self._store.remove(draft)
+            return replace(draft, retraction=f"{self._doubt}: {self._violation.measured}")
         finding = self._format(notes, draft)
         self._store.save(finding, replacing=draft)
         return finding
@@ -153,13 +162,14 @@ class _Confirmation:
         """Find the shortest part of an opening that fails twice in a row on new clusters."""
         original, seen = self._original
         best: list[bool] = []
+        failures, is_finished = 1, True
         for candidate in suspects(original):
             # An episode that was the first of its cluster has failed on a new one already.
             outcomes = [True] if candidate == original and not original.earlier else []
             best = best if any(best) else outcomes
             while all(outcomes) and len(outcomes) < _EPISODE_FAILURES:
                 if (result := self._run_as_finding(candidate)).verdict in UNFINISHED:
-                    self._is_cut_short = not any(best)
+                    self._is_cut_short, is_finished = not any(best), False
                     break
                 same = next((e for e in result.violations if e.shows(self._violation)), None)
                 if same is not None and (outcomes or not any(best)):
@@ -171,8 +181,11 @@ class _Confirmation:
                     )
                     self._store.save(self._format([_NOT_CONTROLLED], path=draft.plan.path))
                 outcomes.append(same is not None)
+                failures += same is not None
             if sum(best) == _EPISODE_FAILURES:
                 break
+        if failures < _EPISODE_FAILURES and is_finished:
+            self._doubt = _FLAKY
         if not any(best):
             again = (
                 "the hunt ended before it was repeated"
@@ -296,6 +309,7 @@ class _Confirmation:
         if not outcomes:
             yield "It was not replayed, because the hunt ended."
         elif not any(outcomes):
+            self._doubt = _FLAKY
             if self._trial.schedule != self._original[0].schedule:
                 # The smaller schedule has failed only by luck.
                 (self._trial, self._result), self._is_cut_short = self._original, True
@@ -364,7 +378,13 @@ class _Confirmation:
         trial = self._trial
         if trial.earlier or trial.schedule != trial.operator_actions:
             control = replace(trial, schedule=trial.operator_actions, earlier=())
+            if self._violation.kind is ResultKind.SUITE_FAILED and control.load_duration:
+                # Tests may wear out with repetition alone, as at a quota.
+                ends = (each.load_duration or 0 for each in (*trial.earlier, trial))
+                repeats = trial.episode.repeats if trial.episode else 1
+                control = replace(control, load_duration=2 * repeats * sum(ends) + _MORE_TESTS)
             result = self._run_as_finding(control)
+            self._doubt = result.reason if result.has_unusable_suite else self._doubt
             if not self._reproduces(result):
                 yield f"Control: without faults, {_describe_verdict(result.verdict)}."
                 return

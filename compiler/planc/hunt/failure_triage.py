@@ -138,7 +138,7 @@ class Triage:
                 continue
             is_duplicate = False
             if not self._needs_own_faults(trial, violation):
-                yield self._confirm(failure, violation, related)
+                yield from self._confirm(failure, violation, related)
         if is_duplicate:
             self._count_duplicate(failure)
         if explaining and families and (rest := without_triggers(trial, explaining)):
@@ -147,13 +147,17 @@ class Triage:
 
     def _confirm(
         self, failure: _Failure, violation: TrialViolation, related: list[Cause]
-    ) -> Finding:
+    ) -> Iterator[Finding]:
         remark = ""
         if related:
             remark = f"{related[0].path} fails the same check, with other faults or symptoms."
         self._stats.shrinking.append(violation)
         finding = self._confirmer.confirm(failure.trial, failure.result, violation, remark)
         self._stats.shrinking.remove(violation)
+        if finding.retraction:
+            key = f"{failure.trial.base.location}: a failure of `{violation.text}`"
+            self._stats.excluded[key] = finding.retraction
+            return
         self._stats.findings.append(finding)
         # It is unknown which faults a finding needs if it is not shrunk.
         families = families_of(finding.trial, finding.result) if finding.is_shrunk else frozenset()
@@ -171,7 +175,7 @@ class Triage:
             known = self._causes[failure.trial.base.services]
             if not any(e.path == cause.path and e.explains(each, families) for e in known):
                 known.append(cause)
-        return finding
+        yield finding
 
     def _run_remainder(self, trial: Trial, seconds: float) -> None:
         if self._confirmer.has_time(seconds):

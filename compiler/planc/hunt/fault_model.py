@@ -13,6 +13,7 @@ from typing import Any
 
 from planc import model as m
 from planc.errors import UsageError, suggestion
+from planc.model.scenario_facts import suites_of
 from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.hunt_faults import (
     DELAY_KINDS,
@@ -154,6 +155,9 @@ def build_fault_models(
     workloads = list(workloads_of(plan, scenario))
     for cluster in clusters:
         callers = [each for each in workloads if each.cluster.key == cluster.key]
+        is_called = bool(callers) or any(
+            e.cluster.name == cluster.name for e in suites_of(plan, scenario)
+        )
         services = list(services_of(plan, [cluster]))
         tolerated, *others = (_tolerated_by(e, tested, cluster, in_stack) for e in services)
         for other in others:
@@ -179,7 +183,7 @@ def build_fault_models(
                 [MIN_RECOVERY_SECONDS, *(each.ready.within for each in services if each.ready)]
             ),
             stop_seconds=max((e.stop and e.stop.kill_after) or _USUAL_GRACE for e in services),
-            is_called=bool(callers),
+            is_called=is_called,
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
             may_listen=any(e.ports or e.image or e.compose for e in services),
             movable_names=tuple(
@@ -187,7 +191,7 @@ def build_fault_models(
                 for each in cluster.node_aliases
                 if not each.is_role and each.to in cluster.node_names
             ),
-            is_stock=not (callers or cluster.depends) and all(map(_is_ready_made, services)),
+            is_stock=not (is_called or cluster.depends) and all(map(_is_ready_made, services)),
         )
         if not cluster.counted:
             yield replace(model, origin="its size is not known at compile time")
@@ -291,7 +295,9 @@ def collect_tested_faults(plans: Iterable[m.Plan]) -> dict[str, FaultKinds]:
     """Return, by service key, the faults under which plans expect the service to be correct."""
     tested: dict[str, FaultKinds] = defaultdict(FaultKinds)
     for plan in plans:
-        for scenario in filter(_expects_correctness, plan.scenarios):
+        for scenario in (
+            e for e in plan.scenarios if _expects_correctness(e) or suites_of(plan, e)
+        ):
             # To tolerate a fault on one port says nothing about the same fault on all ports.
             faults = [each for each in faults_of(plan, scenario) if each.port is None]
             kinds = FaultKinds(

@@ -45,6 +45,8 @@ class Finding:
     """The timeline, and the results of the controls and replays."""
     result: TrialResult = field(default_factory=lambda: TrialResult("failed"))
     is_shrunk: bool = True
+    retraction: str = ""
+    """Why its replays or controls have shown that it is no finding."""
 
 
 class FindingStore:
@@ -158,6 +160,9 @@ class FindingStore:
                 (self._root / replacing.plan.path).unlink(missing_ok=True)
         except OSError as error:
             raise UsageError(f"cannot write `{finding.plan.path}`: {error.strerror}") from error
+
+    def remove(self, finding: Finding) -> None:
+        (self._root / finding.plan.path).unlink(missing_ok=True)
 
     def _folder_for(self, trial: Trial) -> Path:
         return (

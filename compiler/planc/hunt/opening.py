@@ -40,7 +40,14 @@ _MAX_NODES, _MAX_CHILDREN = 3, 8
 def episodes(base: BaseScenario, unsupported: Collection[str], backend: str) -> Iterator[Trial]:
     """Yield a trial without a seed for each episode, in the order in which they should run."""
     models = sorted((e for e in base.fault_models if e.nodes), key=lambda each: each.is_stock)
-    for incident in (*incidents.OPENING, *incidents.LONG_INCIDENTS):
+    order = [*incidents.OPENING, *incidents.LONG_INCIDENTS]
+    if base.suites and not base.operations:
+        # Each round takes as long as the tests do, so the most common bug comes first. Only the
+        # clients of planc can hang up.
+        order = [each for each in order if each.victim is not Victim.CALLED]
+        order.sort(key=lambda each: each is not incidents.RESTART)
+        models.sort(key=lambda each: each.is_called)
+    for incident in order:
         has_more_loads = incident.is_idle or incident.repeats > 1
         is_possible = is_repeatable(base) or not has_more_loads
         is_possible &= backend in _WITH_DESCRIPTORS or not incident.watches_leaks

@@ -80,6 +80,16 @@ class OpeningStage:
         """
         with self._lock:
             self._active.remove(batch)
+            if result.has_unusable_suite:
+                location = batch[0].trial.base.location
+                self._waiting = [e for e in self._waiting if e[0].trial.base.location != location]
+                self.matrix.cells = [
+                    each
+                    for each in self.matrix.cells
+                    if each.trial.base.location != location
+                    or each.result.outcome is not Outcome.NOT_TRIED
+                ]
+                return batch[0].trial
             if result.verdict == "skipped" and self._drop(batch, result.unsupported_fault):
                 return None
             if result.verdict in UNFINISHED and batch[0].episode.is_late:

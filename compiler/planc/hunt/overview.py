@@ -22,6 +22,8 @@ def overview_lines(
         for note in sorted(dict.fromkeys(base.notes), key=lambda each: not each.is_checked):
             label = "checked:    " if note.is_checked else "not checked:"
             yield f"  {label} `{note.text}` ({note.reason})"
+        if base.suites and not base.operations:
+            yield "  no failure points: they need a workload with a `client`"
     for location, reason in unused.items():
         yield f"{location}: not used: {reason}"
     yield "every run also checks that it ends, that requests work again, and that no node exits"

@@ -86,7 +86,7 @@ class _PlanPrinter:
             yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
-        body += [f"tags {SERVES_AGAIN}"] if trial.must_serve else []
+        body += [f"tags {SERVES_AGAIN}"] if trial.must_serve or base.suites else []
         body += [*map(text, base.settings)]
         body += [f"seed {trial.seed}", f"simulator {trial.simulator}"] if is_pinned else []
         body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []
@@ -131,7 +131,9 @@ class _PlanPrinter:
         )
 
     def _step(self, step: Step) -> Iterator[str]:
-        if not isinstance(step, Load):
+        if isinstance(step, n.Run):
+            yield from self._load(Load(step.workloads, None, None, ()), None, ())
+        elif not isinstance(step, Load):
             yield self._syntax.text(step)
         elif step is self._trial.base.target_load and self._trial.script and self._trial.schedule:
             script, text = self._trial.script, self._syntax.text

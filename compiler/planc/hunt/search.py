@@ -29,6 +29,7 @@ from planc.hunt.run_watchdog import WAITING
 from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.shared_clusters import until_last_fault
 from planc.hunt.stats import HuntStats, RunPurpose
+from planc.hunt.suite_steps import without_suites
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import TrialExecutor
@@ -91,7 +92,9 @@ class Search:
         self._opening = OpeningStage(opened, self.generator, seed, executor.backend)
         self.stats.opening = self._opening.matrix
         self.stats.only_points = Stage.SCHEDULES not in stages
-        subjects = subjects_of(bases, lacking) if Stage.POINTS in stages else []
+        subjects = (
+            subjects_of([*map(without_suites, bases)], lacking) if Stage.POINTS in stages else []
+        )
         points = PointsStage(subjects, self._run_at_points, seed, planted_bug, self._unresolved)
         self.stats.points = points.coverage
         if obstacle := why_without_steps(executor.backend):
@@ -299,7 +302,7 @@ class Search:
             errors = self._consecutive_errors[base.location] + 1
             errors = errors if result.verdict in ("error", "skipped") else 0
             self._consecutive_errors[base.location] = errors
-            if errors >= _MAX_CONSECUTIVE_ERRORS:
+            if errors >= _MAX_CONSECUTIVE_ERRORS or result.has_unusable_suite:
                 self.stats.excluded[base.location] = result.reason
 
     def _has_time(self, seconds: float) -> bool:
@@ -368,6 +371,7 @@ class Search:
         with self._lock:
             if result.verdict != NOT_STARTED:
                 self.stats.record(result, purpose)
+            self.stats.excluded.update((f"the test {name}", why) for name, why in result.left_out)
             new = tuple(
                 e for e in result.violations if (services, e.key) not in self._failed_checks
             )

@@ -46,7 +46,8 @@ def sent_operations(
     for reference in run.workloads:
         symbol = build.analyzer.files[plan.path].find(reference.id)
         assert symbol is not None
-        yield from _of_workload(build, plan, symbol, reference.id, translate)
+        if isinstance(symbol.model, m.Workload):
+            yield from _of_workload(build, plan, symbol, reference.id, translate)
 
 
 def _of_workload(

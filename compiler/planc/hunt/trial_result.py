@@ -30,7 +30,7 @@ from planc_runtime.results.summary import (
     Reason,
     ScenarioSummary,
 )
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import LEFT_OUT, ResultKind
 from planc_vocabulary.rolled_back import RolledBack
 
 ViolationKey = n.Node | str
@@ -122,6 +122,10 @@ class TrialResult:
     """A copy of `folder` that outlasts the hunt."""
     rounds: tuple[Round, ...] = ()
     """The episodes that have run to their end."""
+    has_unusable_suite: bool = False
+    """Whether a test command could not pass twice without a fault."""
+    left_out: tuple[tuple[str, str], ...] = ()
+    """The tests of such commands that the run ignored, each with the reason."""
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -156,7 +160,9 @@ def read_trial_result(
         # A triggered fault is the whole point of its trial.
         verdict = "passed" if trial.script is None else verdict
     reason = outcome.because
-    if verdict == "inconclusive" and undecided:
+    if unusable := [each for each in undecided if each.kind is ResultKind.SUITE_UNUSABLE]:
+        reason = unusable[0].measured
+    elif verdict == "inconclusive" and undecided:
         # The runtime would lead with the faults that were idle.
         reason = f"`{undecided[0].text or undecided[0].line}`: {undecided[0].measured}"
     elif verdict == "inconclusive" and doubts:
@@ -173,6 +179,8 @@ def read_trial_result(
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
         is_aborted=ResultKind.ABORTED in kinds,
+        has_unusable_suite=ResultKind.SUITE_UNUSABLE in kinds,
+        left_out=tuple(e for each in summary.expectations for e in each.data.get(LEFT_OUT, ())),
         is_vacuous=bool(undecided) and kinds <= _LACK_OF_LOAD,
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
@@ -262,7 +270,11 @@ def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
     if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
         # The first line names a log that the hunt does not keep.
         return ["the node's log ends with:", *failed.evidence[1:]]
-    is_implicit = failed.kind in (ResultKind.RUNAWAY, ResultKind.NOT_SERVING)
+    is_implicit = failed.kind in (
+        ResultKind.RUNAWAY,
+        ResultKind.NOT_SERVING,
+        ResultKind.SUITE_FAILED,
+    )
     return failed.evidence if is_implicit else failed.log_lines
 
 

@@ -119,6 +119,7 @@ def _dependencies_of(
     built: set[str] = set()
     programs = [f"`{text.strip()}`" for text in _commands(non_node_parts) if _SHELL.search(text)]
     programs += [f"the build of `{each.name}`" for each in services if each.build_command]
+    programs += [f"the command of `{each.name}`" for each in used if isinstance(each, m.Suite)]
     for service in services:
         command = " ".join(_strings(service.command))
         own = files(programs_in_command(command))

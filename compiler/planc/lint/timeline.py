@@ -71,6 +71,8 @@ class Block:
     order: int
     length: float | None = None
     loads: list[Load] = field(default_factory=list)
+    has_suite: bool = False
+    """Whether it runs a test command, which is both a load and a check."""
 
 
 @dataclass(frozen=True)
@@ -296,10 +298,13 @@ class _TimelineBuilder:
             workload = self.timeline.known.get(reference.key)
             if isinstance(workload, m.Workload):
                 block.loads.append(self.load(workload, part, block))
-        if block.length is None and block.loads:
+            block.has_suite |= isinstance(workload, m.Suite)
+        if block.length is None and block.loads and not block.has_suite:
             lengths = [load.length for load in block.loads]
             block.length = None if None in lengths else max(each or 0.0 for each in lengths)
         self.steps(part.body, _Position(block))
+        if block.has_suite:
+            self.timeline.checks.append(TimedCheck(part, block, self.order))
 
     def load(self, workload: m.Workload, part: m.Run | m.Over, block: Block) -> Load:
         client = self.timeline.known.get(workload.client.key)

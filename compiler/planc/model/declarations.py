@@ -373,6 +373,16 @@ class Workload(Declaration):
     subscribers: tuple[Subscribers, ...] = ()
 
 
+class Suite(Declaration):
+    """A workload that runs a test command."""
+
+    kind: Literal["suite"] = "suite"
+    cluster: Reference
+    command: Expression
+    env: tuple[tuple[str, Expression], ...] = ()
+    timeout: Expression | None = None
+
+
 # --- faults, mocks, state machines --------------------------------------------------------------
 
 
@@ -441,5 +451,14 @@ class Schedule(Declaration):
 
 
 AnyDeclaration = (
-    Let | Service | Cluster | Client | Workload | FaultDeclaration | Mock | StateMachine | Schedule
+    Let
+    | Service
+    | Cluster
+    | Client
+    | Workload
+    | Suite
+    | FaultDeclaration
+    | Mock
+    | StateMachine
+    | Schedule
 )

@@ -16,6 +16,8 @@ def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
     features = {feature for part in parts for feature in _features(part)}
     if any(_has_flow_check(plan, each) for each in workloads):
         features.add(Feature.CHECK)
+    if suites_of(plan, scenario):
+        features.add(Feature.EXPECTATION)
     properties = frozenset(each.property for each in parts if isinstance(each, m.ExpectHistory))
     return Facts(
         frozenset(features),
@@ -30,6 +32,12 @@ def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
 def workloads_of(plan: m.Plan, run: m.Run) -> list[m.Workload]:
     found = (plan.find(each.key) for each in run.workloads)
     return [each for each in found if isinstance(each, m.Workload)]
+
+
+def suites_of(plan: m.Plan, part: m.Part) -> list[m.Suite]:
+    """Return the test commands that a scenario or a statement runs."""
+    keys = (each.key for run in m.walk(part) if isinstance(run, m.Run) for each in run.workloads)
+    return [each for each in map(plan.find, dict.fromkeys(keys)) if isinstance(each, m.Suite)]
 
 
 def _features(part: m.Part) -> Iterator[Feature]:

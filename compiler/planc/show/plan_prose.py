@@ -60,6 +60,11 @@ class _PlanDescriber(StatementDescriber):
                     description.append(self.cluster(each))
                 case m.Workload():
                     description.append(self.workload(each))
+                case m.Suite(name=name, cluster=cluster):
+                    description.append(
+                        f"`{name}` runs {self.code(each.command)} against `{cluster.name}`. "
+                        "It must pass, except under the faults of a run with a duration."
+                    )
                 case m.Mock():
                     description.append(f"The mock `{each.name}` replaces a service.")
         return " ".join(description)

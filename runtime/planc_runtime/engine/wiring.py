@@ -109,8 +109,10 @@ from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.simulator_versions import STRESS_RUNS, heals_by_node
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.suites.runner import SuiteRunner
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+    from planc_runtime.plan.entities import Suite
 
 
 def assemble(
@@ -376,6 +378,14 @@ def assemble(
     )
     restarted_nodes = RestartedNodes(topology, oplog, phases, faults, load_runner)
     workload_values = WorkloadValues(config, world, context, phases, user_code)
+
+    async def suite_runner(suite: Suite) -> SuiteRunner:
+        from planc_runtime.engine.suites.factory import open_suite
+
+        return await open_suite(
+            suite, config, topology, context, recorder, faults, overload, waiter.wait_ready
+        )
+
     blocks = BlockRunner(
         config,
         context,
@@ -387,6 +397,7 @@ def assemble(
         load_runner,
         workload_values,
         upgrader,
+        suite_runner,
     )
     backlog = BacklogDrain(topology, context, oplog, phases, blocks, config.added)
     searches = Searches(

@@ -43,6 +43,7 @@ from planc_runtime.plan.entities import (
     Steps,
     Stop,
     Subscribers,
+    Suite,
     Token,
     Transition,
     Values,
@@ -431,6 +432,18 @@ def workload(
         nodes=nodes,
         processes=processes,
     )
+
+
+def suite(
+    name: str,
+    *,
+    on: Cluster,
+    command: Any,
+    env: Mapping[str, Any] | None = None,
+    timeout: Any = None,
+) -> Suite:
+    """Declare a workload that runs a test command."""
+    return Suite(name, on, command, env or {}, timeout)
 
 
 def reply(

@@ -123,6 +123,8 @@ class Service:
     modes: Mapping[str, str] = field(default_factory=dict)
     """Explicit file modes in octal digits, keyed by file name."""
     ports: Mapping[str, int] = field(default_factory=dict)
+    published: Mapping[int, int] = field(default_factory=dict, kw_only=True)
+    """The port behind each one that its Compose file publishes."""
     tls: tuple[str, ...] = ()
     """The names of the ports that use TLS."""
     params: Mapping[str, Any] = field(default_factory=dict)
@@ -358,6 +360,17 @@ class Workload:
     def key_name(self) -> str:
         """The prefix of the workload's keys. Workloads with the same prefix share their keys."""
         return (self.keys and self.keys.name) or self.name
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Suite:
+    """A workload that runs a test command."""
+
+    name: str
+    on: Cluster
+    command: Any
+    env: Mapping[str, Any] = field(default_factory=dict)
+    timeout: Any = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

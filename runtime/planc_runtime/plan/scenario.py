@@ -28,6 +28,7 @@ from planc_runtime.plan.entities import (
     Schedule,
     Service,
     StateMachine,
+    Suite,
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, let
@@ -136,7 +137,7 @@ class Scenario(Protocol):
     """The statements of a scenario. A failed step ends it; a failed expectation does not."""
 
     def run(
-        self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
+        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Timeline]:
         """Run workloads. Leaving the block waits for its duration to pass, then heals its faults.
 

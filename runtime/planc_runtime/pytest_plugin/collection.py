@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 import traceback
@@ -25,7 +26,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     title_of,
 )
 from planc_runtime.pytest_plugin.session import request_of
-from planc_runtime.session_request import SessionRequest
+from planc_runtime.session_request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.output_folders import is_in_scenario_folder, is_private_folder
@@ -35,7 +36,12 @@ _TAGS = pytest.StashKey[set[str]]()
 
 
 def pytest_ignore_collect(collection_path: Path) -> bool | None:
-    """Skip what planc and the nodes of earlier scenarios wrote."""
+    """Skip what planc and the nodes of earlier scenarios wrote, and plans inside a scenario."""
+    if JUNIT_VARIABLE in os.environ and (
+        collection_path.suffix == ".plan"
+        or (fnmatch(collection_path.name, "test_*.py") and generated_from(collection_path))
+    ):
+        return True
     try:
         is_private = collection_path.is_dir() and is_private_folder(collection_path)
         return is_private or is_in_scenario_folder(collection_path) or None

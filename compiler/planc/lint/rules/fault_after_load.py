@@ -55,7 +55,12 @@ def check(plan: Subject) -> Iterator[Finding]:
         for timed_fault in timeline.faults:
             loads = timed_fault.block.loads
             lengths = [load.length for load in loads]
-            if timed_fault.start is None or not loads or None in lengths:
+            if (
+                timed_fault.start is None
+                or not loads
+                or None in lengths
+                or timed_fault.block.has_suite
+            ):
                 continue
             last = max(length for length in lengths if length is not None)
             if timed_fault.start >= last:

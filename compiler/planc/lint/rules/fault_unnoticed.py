@@ -57,6 +57,6 @@ def check(plan: Subject) -> Iterator[Finding]:
 def _operations(timed_fault: TimedFault) -> float | None:
     """Return the number of operations that are due while a fault is active."""
     rates = [load.rate for load in timed_fault.block.loads]
-    if timed_fault.length is None or not rates or None in rates:
+    if timed_fault.length is None or not rates or None in rates or timed_fault.block.has_suite:
         return None
     return sum(rate or 0.0 for rate in rates) * timed_fault.length

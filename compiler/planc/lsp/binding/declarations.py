@@ -81,6 +81,8 @@ class DeclarationBinder(StatementBinder):
                         self.visit(each)
             case n.Workload(cluster=cluster, body=body):
                 self.declared(cluster)
+                if any(isinstance(e, n.Setting) and e.word == "command" for e in body):
+                    self.words = ("node", "port", "junit")
                 self.of_client(body)
             case n.FaultDeclaration(parameters=parameters, body=body):
                 for parameter in parameters:
@@ -157,6 +159,8 @@ class DeclarationBinder(StatementBinder):
             match each:
                 case n.Setting(word="client"):
                     pass
+                case n.Setting(word="env", arguments=(_, value)):
+                    self.visit(value)
                 case n.Subscribers(operation=operation):
                     owner = self.declared(each.client) if each.client else client
                     owners = (owner,) if owner else ()

@@ -11,6 +11,14 @@ _MAX_FACTOR, _MAX_EXTRA = 10, 60.0
 """A host that is always busy must not keep a failure from being reported."""
 
 
+def recovery_bound(nodes: int) -> float:
+    """Return the seconds after a fault within which requests must work again.
+
+    A single node has no leases or sessions of others to wait for.
+    """
+    return 30.0 if nodes > 1 else 10.0
+
+
 @dataclass(frozen=True, slots=True)
 class Patience:
     overload: OverloadMonitor

@@ -41,7 +41,7 @@ class RoundChecks(QuickChecks):
         results = self._recorder.summary.expectations
         if any(each.result is Result.FAILED for each in results):
             return
-        if any(each.kind is ResultKind.OVERLOAD for each in results):
+        if any(each.kind in (ResultKind.OVERLOAD, ResultKind.SUITE_UNDECIDED) for each in results):
             raise Inconclusive("it is unknown whether the cluster has recovered")
         self._recorder.emit(
             "round", checks=len(results), recovery=self._recovery.seconds_taken(self._waited_until)

@@ -49,6 +49,11 @@ def lower_service(declared: Service, stack: Stack, source: StackService) -> Serv
         container=_overridden(_container(stack, source), declared.container),
         env={**settings["environment"], **declared.env},
         ports=ports,
+        published={
+            int(each["published"]): int(each["target"])
+            for each in settings.get("ports", ())
+            if str(each.get("published")).isdecimal() and "target" in each
+        },
         ready=declared.ready or (None if declared.job else _healthcheck(stack, source)),
         default_ready=_port_probe(stack, source),
         stop=declared.stop if declared.stop.declared else Stop(kill_after=grace),

@@ -41,6 +41,7 @@ from planc_runtime.plan.entities import (
     NormalLinks,
     Schedule,
     StateMachine,
+    Suite,
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
@@ -131,9 +132,9 @@ class Interpreter:
     # --- blocks --------------------------------------------------------------------------------
 
     def run(
-        self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
+        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Block]:
-        return self._blocks.block(workloads, seconds, rate, until)
+        return self._blocks.block(workloads, seconds, rate, until, caller_location())
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Block]:
         return self._blocks.block((), seconds, None)

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Coroutine, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from itertools import filterfalse
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
 from planc_runtime.engine.loads.runner import LoadRunner
@@ -29,12 +29,15 @@ from planc_runtime.faults.active_fault_registry import uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
-from planc_runtime.plan.actions import Action
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.actions import Action, Fault
+from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.suites.runner import SuiteRunner
 
 
 class Block:
@@ -100,6 +103,11 @@ def _only_arms(planned: tuple[float, Sequence[Action]]) -> bool:
     return begin == 0 and all(map(is_triggered, actions)) and bool(actions)
 
 
+def _only_injects(planned: tuple[float, Sequence[Action]]) -> bool:
+    begin, actions = planned
+    return begin == 0 and all(isinstance(each, Fault) for each in actions)
+
+
 class BlockRunner:
     """Runner of `run` and `over` blocks."""
 
@@ -115,6 +123,7 @@ class BlockRunner:
         load_runner: LoadRunner,
         workload_values: WorkloadValues,
         upgrades: Upgrades,
+        open_suite: Callable[[Suite], Awaitable[SuiteRunner]],
     ) -> None:
         self._config = config
         self._context = context
@@ -126,10 +135,17 @@ class BlockRunner:
         self._load_runner = load_runner
         self._workload_values = workload_values
         self._upgrades = upgrades
+        self._open_suite = open_suite
+        self.suites: dict[Suite, SuiteRunner] = {}
 
     @asynccontextmanager
     async def block(
-        self, workloads: Sequence[Workload], seconds: Any, rate: Any, until: Any = None
+        self,
+        loads: Sequence[Workload | Suite],
+        seconds: Any,
+        rate: Any,
+        until: Any = None,
+        location: SourceLocation | None = None,
     ) -> AsyncIterator[Block]:
         """Collect the statements of a block, then execute them."""
         collected = Block(self._context)
@@ -138,10 +154,18 @@ class BlockRunner:
         stretch = self._config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self._context.scope()) * stretch
         check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
+        workloads, suites = [each for each in loads if isinstance(each, Workload)], []
+        for each in dict.fromkeys(each for each in loads if isinstance(each, Suite)):
+            runner = self.suites[each] = self.suites.get(each) or await self._open_suite(each)
+            runner.location = location
+            await runner.prepare(is_load=length is not None, has_statements=bool(collected.planned))
+            suites.append(runner)
         began = self._context.now()
         async with self._load_runner.subscribed(workloads):
-            await self.execute(collected, workloads, length, rate, until)
+            await self.execute(collected, workloads, length, rate, until, suites)
         self._load_runner.check_flows(workloads, began)
+        for runner in suites:
+            await runner.conclude()
 
     async def execute(
         self,
@@ -150,6 +174,7 @@ class BlockRunner:
         seconds: float | None,
         rate: Any,
         until: Any = None,
+        suites: Sequence[SuiteRunner] = (),
     ) -> None:
         """Drive the load, inject the faults and monitor the invariants, then heal the faults.
 
@@ -185,9 +210,19 @@ class BlockRunner:
                         for w in workloads
                     ]
 
-                # A trigger must not miss the first operation of the load.
-                for begin, actions in filter(_only_arms, block.planned):
+                # A trigger must not miss the first operation of the load, and a suite that runs
+                # once must not get ahead of its faults.
+                is_early = _only_injects if suites and seconds is None else _only_arms
+                for begin, actions in filter(is_early, block.planned):
                     await running.at(begin, actions, list(map(running.injector.plan, actions)))
+                ended = asyncio.Event()
+                commands = [group.create_task(each.drive(ended)) for each in suites]
+                if suites and seconds is not None:
+                    # A test tool can take seconds to send its first request.
+                    for each in suites:
+                        await each.command.contacted.wait()
+                    record.start = self._context.now()
+                    running.injector.end_at(record.start + seconds)
                 loads = []
                 if any(each.client.program is not None for each in workloads):
                     # Programs can take seconds to start, and no fault may come before the load.
@@ -199,14 +234,15 @@ class BlockRunner:
                     running.injector.end_at(record.start + length)
                 for monitor in monitors:
                     running.spawn(monitor.watch())
-                for begin, actions in filterfalse(_only_arms, block.planned):
+                for begin, actions in filterfalse(is_early, block.planned):
                     entries = [running.injector.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
                 loads = loads or drive(None)
                 if reached is None:
-                    await self._wait_for_end(block, running, loads, seconds)
+                    await self._wait_for_end(block, running, [*loads, *commands], seconds)
                 else:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
+                ended.set()
                 record.end, self._phases.load_since = self._context.now(), None
                 for monitor in monitors:
                     await monitor.finish()
@@ -261,7 +297,7 @@ class BlockRunner:
         self,
         block: Block,
         running: BlockTasks,
-        loads: Sequence[asyncio.Task[LoadStats]],
+        loads: Sequence[asyncio.Task[Any]],
         seconds: float | None,
     ) -> None:
         """Wait for the duration, or without one until the load and the statements have finished."""

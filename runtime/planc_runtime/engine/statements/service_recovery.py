@@ -15,7 +15,7 @@ from planc_runtime.engine.calls.source_reader import SourceReader
 from planc_runtime.engine.nodes.log_tail import excerpt
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.overload.patience import Patience, recovery_bound
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -34,8 +34,6 @@ from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.result_kinds import ResultKind
 
-_BOUND, _BOUND_ALONE = 30.0, 10.0
-"""Seconds after the last fault. A single node has no leases or sessions of others to wait for."""
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
 _BROKEN = UNANSWERED | {ReplyClass.ERROR, ReplyClass.SHED, ReplyClass.LOGIN_FAILED}
 
@@ -66,6 +64,9 @@ class ServiceRecovery:
         A request that has never worked counts only after a fault at a step, which may precede its
         first attempt, and not with `only_proven`.
         """
+        for suite in self.blocks.suites.values():
+            if not any(e.result is Result.FAILED for e in self.recorder.summary.expectations):
+                await suite.check_recovery()
         if not self._applies():
             return None
         records, now = [each.record for each in self.faults.all], self.phases.now
@@ -78,7 +79,7 @@ class ServiceRecovery:
         for node in (each for each in self.topology.nodes() if each.running):
             with contextlib.suppress(CannotRun):
                 await self.waiter.wait_ready(node)
-        bound = _BOUND if len(self.topology.nodes()) > 1 else _BOUND_ALONE
+        bound = recovery_bound(len(self.topology.nodes()))
         patience = Patience(self.overload, now(), max(_SHORTEST, bound - (began - healed)))
         while error := await self._try_again(healed, proven):
             if not self._applies():
@@ -91,6 +92,7 @@ class ServiceRecovery:
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until requests stopped failing and the checks held."""
         healed = self._healed_at()
+        waited_until = max([waited_until, *(e.recovered_at for e in self.blocks.suites.values())])
         later = [o for o in self.oplog.history if o.workload and o.invoked >= healed]
         last_error = max((o.invoked for o in later if o.reply_class in _BROKEN), default=None)
         if last_error is None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Container
+from collections.abc import Container, Iterator, Sequence
 from math import inf
 
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any
@@ -17,6 +17,7 @@ from planc_runtime.history.operation_kinds import REQUEST, is_stream_event, kind
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY, SERVED, ReplyClass
+from planc_runtime.plan.entities import Workload
 
 _OF_CAPACITY = (ReplyClass.ERROR, ReplyClass.MISSED_DEADLINE)
 _ERRORS = BUSY | {ReplyClass.ERROR, ReplyClass.CONNECTION_LOST}
@@ -88,3 +89,15 @@ def _crowds(
         for o, end in ended
         if o.reply_class in classes
     ]
+
+
+def failed_commands(workload: Workload, operations: Sequence[Operation]) -> Iterator[str]:
+    """Yield a remark on the commands of a client that failed, which no expectation may notice."""
+    if workload.client.over != "exec" or workload.client.program is not None:
+        return
+    own = [each for each in operations if each.workload == workload.name]
+    if failed := [each for each in own if each.outcome is Outcome.UNKNOWN]:
+        yield (
+            f"{len(failed):,} of {len(own):,} commands of {workload.name} failed, and count as "
+            f"unknown ({failed[0].error}); for tests, give the workload a `command` instead"
+        )

@@ -26,7 +26,11 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
-from planc_runtime.engine.verdicts.load_errors import count_errors, count_turned_away
+from planc_runtime.engine.verdicts.load_errors import (
+    count_errors,
+    count_turned_away,
+    failed_commands,
+)
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
 from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
@@ -41,6 +45,7 @@ from planc_runtime.errors import (
     PlancError,
     RunawayInterrupt,
     StepFailed,
+    UnusableSuite,
     UserCodeFailed,
 )
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -75,6 +80,7 @@ _EXPLAINED = 3
 _KINDS = {
     Aborted: ResultKind.ABORTED,
     Overloaded: ResultKind.OVERLOAD,
+    UnusableSuite: ResultKind.SUITE_UNUSABLE,
     UserCodeFailed: ResultKind.USER_CODE,
 }
 """The kinds of the errors that end a scenario, other than a plain failed step."""
@@ -427,6 +433,7 @@ class ScenarioOutcome:
         summary.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
+            summary.remarks += failed_commands(workload, self.oplog.history.operations)
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))

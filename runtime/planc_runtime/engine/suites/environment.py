@@ -1,0 +1,46 @@
+"""The environment of a test command."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.session_request import JUNIT_VARIABLE
+
+_NOT_INHERITED = re.compile(r"(PYTEST|PLANC|COV_CORE)_\w*|(?i:(https?|all)_proxy)")
+"""These describe the session that runs the plan, or a proxy outside the test network."""
+
+
+def hidden_variables(own: Mapping[str, str]) -> list[str]:
+    return [name for name in os.environ if _NOT_INHERITED.fullmatch(name) and name not in own]
+
+
+def variables(
+    nodes: Sequence[ClusterNode], declared: Mapping[str, str], junit: Path
+) -> dict[str, str]:
+    """Return what planc and the plan set. The first node is that of the workload."""
+    found = {
+        JUNIT_VARIABLE: str(junit),
+        "PYTHONUNBUFFERED": "1",
+        # Otherwise `go test` repeats a cached result.
+        "GOFLAGS": f"{os.environ.get('GOFLAGS', '')} -count=1".strip(),
+    }
+    for node in reversed(nodes):
+        for prefix in (node.cluster, f"{node.cluster}_{node.name}"):
+            for name, value in _addresses(node).items():
+                found[re.sub(r"\W", "_", f"PLANC_{prefix}_{name}").upper()] = value
+    found["PLANC_URL"] = _addresses(nodes[0]).get("URL", "")
+    options = f"{declared.get('PYTEST_ADDOPTS', '')} --junitxml={shlex.quote(str(junit))}"
+    return {**found, **declared, "PYTEST_ADDOPTS": options}
+
+
+def _addresses(node: ClusterNode) -> dict[str, str]:
+    found = {"HOST": node.host}
+    for name, port in reversed(list(node.placement.ports.items())):
+        found["PORT"] = found[f"PORT_{name}"] = str(port)
+        found["URL"] = f"{'https' if name in node.tls else 'http'}://{node.host}:{port}"
+    return found

@@ -1,0 +1,45 @@
+"""Factory of the runner of a suite, which registers its host and its log."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.suites.command import SuiteCommand
+from planc_runtime.engine.suites.runner import SuiteRunner
+from planc_runtime.errors import NotSupported
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.backend import CanExec
+from planc_runtime.interfaces.targets import InjectsThroughHooks, ManagesPods
+from planc_runtime.plan.entities import Suite
+from planc_runtime.results.summary import NodeSummary
+
+
+async def open_suite(
+    suite: Suite,
+    config: ScenarioConfig,
+    topology: Topology,
+    context: EvalContext,
+    recorder: Recorder,
+    faults: ActiveFaults,
+    overload: OverloadMonitor,
+    wait_ready: Callable[[ClusterNode], Awaitable[object]],
+) -> SuiteRunner:
+    """Raises NotSupported unless the backend runs this host's programs in its own test network."""
+    world = topology.world
+    is_elsewhere = isinstance(world, InjectsThroughHooks | ManagesPods)
+    if traits_of(world.name).simulated or is_elsewhere or not isinstance(world, CanExec):
+        what = f"run the command of the workload {suite.name}: use `--on local` or `--on docker`"
+        raise NotSupported(world.name, what)
+    command = SuiteCommand(suite, config, topology, context)
+    world.host(command.host)
+    topology.hosts[command.host] = None
+    await faults.extend_to_new_hosts()
+    recorder.summary.other_logs.append(NodeSummary(name=suite.name, log=command.log))
+    return SuiteRunner(command, recorder, faults, overload, wait_ready)
