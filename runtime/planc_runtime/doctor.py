@@ -17,12 +17,9 @@ from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.local.cluster_environment import ON_ANY_NETWORK
 from planc_runtime.errors import PlancError
 from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_runtime.linux.host_faults import feature_probe
-from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
-from planc_runtime.portable_doctor import as_text, parser, print_report
-from planc_vocabulary.network_mode_variable import active_variable
+from planc_runtime.portable_doctor import as_text, parser, print_report, probe_engine
 
 _OF_KERNEL = re.compile(r"kernel has no|vDSO|architecture")
 
@@ -38,7 +35,7 @@ def main(arguments: list[str] | None = None) -> int:
     """Return 0 if link faults are possible on this host, 1 if not, and 2 for an invalid setting."""
     options = parser().parse_args(arguments)
     try:
-        report = examine()
+        report = examine(probe_engine(options))
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)
         return 2
@@ -46,14 +43,12 @@ def main(arguments: list[str] | None = None) -> int:
     return 1 if network_mode.select().name == LOOPBACK else 0
 
 
-def examine() -> dict[str, Any]:
+def examine(engine: dict[str, Any] | None = None) -> dict[str, Any]:
     """Probe this host and return the report in its JSON format."""
     selected = network_mode.select()
     host_faults = feature_probe.probe()
-    engine = engine_probe.probe()
-    fixes = remedies(_refusals(selected))
-    if (variable := active_variable()) and selected.missing:
-        fixes.insert(0, f"unset {variable}, which forces this network mode")
+    engine = engine or engine_probe.probe()
+    fixes = network_mode.fixes(selected)
     local = {
         "rung": selected.name,
         "abilities": sorted({*selected.capabilities, *host_faults.capabilities, *ON_ANY_NETWORK}),
@@ -91,21 +86,14 @@ def _docker_limits(engine: dict[str, Any], local: dict[str, Any]) -> dict[str, A
     """
     if engine["carries"]:
         limits = {name: why for name, why in local["missing"].items() if _OF_KERNEL.search(why)}
-        limits = {**({} if engine["needs_runner"] else limits), **engine["limits"]}
+        is_inferred = not engine["needs_runner"] and "kernel_limits" not in engine
+        limits = {**(limits if is_inferred else {}), **engine["limits"]}
         available = sorted({*local["abilities"], *local["missing"]} - set(limits))
         docker = {"rung": "docker", "abilities": available, "missing": limits, "remedies": []}
         return {"docker": docker} if limits else {}
     missing = dict.fromkeys(sorted({*local["abilities"], *local["missing"]}), engine["missing"])
     docker = {"rung": "docker", "abilities": [], "missing": missing, "remedies": [engine["remedy"]]}
     return {"docker": docker}
-
-
-def _refusals(selected: NetworkMode) -> list[str]:
-    """Return the kernel's reasons for the limits of a mode, or for rejecting the better modes."""
-    if selected.name in (ROOT, USERNS):
-        return [*selected.missing.values()]
-    better = map(network_mode.probe, network_mode.MODES[: network_mode.MODES.index(selected.name)])
-    return [mode.missing["partition"] for mode in better if not mode.capabilities]
 
 
 def _sorted(missing: Mapping[str, str]) -> dict[str, str]:
@@ -124,7 +112,7 @@ def _local_status(report: dict[str, Any]) -> str:
     mode = f"network mode {selected.name} ({DESCRIPTIONS[selected.name]})"
     if not local["missing"]:
         return f"available: {mode}"
-    reasons = dict.fromkeys([*_refusals(selected), *report["node_missing"].values()])
+    reasons = dict.fromkeys([*network_mode.refusals(selected), *report["node_missing"].values()])
     status = f"available with limits: {mode}; missing {', '.join(local['missing'])}"
     if reasons:
         status += f" ({'; '.join(reasons)})"

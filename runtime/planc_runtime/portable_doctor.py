@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator, Mapping
 from importlib.metadata import entry_points
 from importlib.util import find_spec
+from typing import Any
 
 from planc_runtime.backends.catalog import BUILT_IN, GROUP
 from planc_runtime.backends.docker import engine_probe
@@ -28,7 +29,8 @@ from planc_vocabulary.platform_support import (
 
 def main(arguments: list[str] | None = None) -> int:
     """Return 1 if there is no container engine, without which `local` cannot inject link faults."""
-    engine = engine_probe.probe()
+    options = parser().parse_args(arguments)
+    engine = probe_engine(options)
     report = {
         "system": host_system(),
         "kernel": platform.release(),
@@ -47,12 +49,16 @@ def main(arguments: list[str] | None = None) -> int:
         },
         "docker": engine,
     }
-    is_json = parser().parse_args(arguments).format == "json"
+    is_json = options.format == "json"
     lines = {
         name: engine_probe.status(engine, name) for name in BACKENDS if runs_in_container(name)
     }
     print_report(json.dumps(report, indent=2) if is_json else as_text(lines))
     return 0 if engine["carries"] else 1
+
+
+def probe_engine(options: argparse.Namespace) -> dict[str, Any]:
+    return engine_probe.probe(kernel=options.engine_kernel, allow_remote=options.allow_remote)
 
 
 def as_text(probed: Mapping[str, str]) -> str:
@@ -94,6 +100,9 @@ def print_report(text: str) -> None:
 def parser() -> argparse.ArgumentParser:
     found = argparse.ArgumentParser(prog="planc doctor", description="Report on the backends.")
     found.add_argument("--format", choices=("text", "json"), default="text")
+    # `planc check` leaves this out, because it starts no container.
+    found.add_argument("--engine-kernel", action="store_true")
+    found.add_argument("--allow-remote", action="store_true")
     return found
 
 

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
 MODULE = "planc_runtime.doctor"
+PORTABLE_MODULE = "planc_runtime.portable_doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
@@ -38,6 +39,24 @@ def require_backend(backend: str) -> None:
     """Raise UsageError if this operating system does not support the backend."""
     if reason := unsupported_reason(backend):
         raise UsageError(reason, remedy(backend))
+
+
+def doctor_command(module: str, output_format: str, allow_remote: bool) -> list[str]:
+    """Return the command for a report that includes a trial of each fault on the engine."""
+    options = ["--format", output_format, "--engine-kernel", *["--allow-remote"] * allow_remote]
+    return [sys.executable, "-m", module, *options]
+
+
+def missing_on_engine(allow_remote: bool = False) -> dict[str, str]:
+    """Return the capabilities that the container engine is known to lack, with the reasons."""
+    import subprocess
+
+    command = doctor_command(PORTABLE_MODULE, "json", allow_remote)
+    try:
+        process = subprocess.run(command, capture_output=True, check=False)
+        return dict(json.loads(process.stdout)["docker"].get("limits", {}))
+    except (OSError, ValueError):
+        return {}
 
 
 class HostCapabilities:

@@ -8,7 +8,6 @@ from __future__ import annotations
 import hashlib
 import io
 import json
-import os
 import re
 import sys
 import tarfile
@@ -26,9 +25,10 @@ from planc.runner_image.layer import cache_folder, prune
 from planc.runner_image.system import ENVIRONMENT
 from planc_runtime.container_engine.connection import explain, stream_error
 from planc_runtime.container_engine.description import PODMAN, Description
+from planc_runtime.container_engine.runner_context import BASE_VARIABLE
+from planc_runtime.container_engine.runner_context import base_image as base_image
 
 REPOSITORY = "planc-runner"
-BASE_VARIABLE = "PLANC_RUNNER_BASE"
 _VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"
 _PIP = f"{PYTHON} -m pip install --no-cache-dir --disable-pip-version-check --only-binary=:all:"
 _PLUGINS = "/usr/local/lib/docker/cli-plugins"
@@ -40,10 +40,6 @@ _COMPILE = (
 """The official images have no bytecode, so every new container would compile its imports."""
 _IMAGES_KEPT = 4
 _SHOWN_LINES = 8
-
-
-def base_image() -> str:
-    return os.environ.get(BASE_VARIABLE) or f"python:{_VERSION}-slim"
 
 
 def client_image(engine: Description) -> str | None:
@@ -85,9 +81,7 @@ class RunnerImage:
         from docker.errors import DockerException
 
         self._log(f"pulling {name} for the runner")
-        # Podman has no default registry.
-        full = name if "/" in name or self._engine.product != PODMAN else f"docker.io/{name}"
-        for message in self._api.pull(full, stream=True, decode=True):
+        for message in self._api.pull(self._engine.full_name(name), stream=True, decode=True):
             if problem := stream_error(message):
                 raise DockerException(problem)
 

@@ -45,6 +45,10 @@ class Description:
         """The capabilities that this engine lacks, each with the reason."""
         return limits_of(self.info)
 
+    def full_name(self, image: str) -> str:
+        """Return the name by which to pull an image. Podman has no default registry."""
+        return image if "/" in image or self.product != PODMAN else f"docker.io/{image}"
+
     def needs_runner(self) -> bool:
         """A rootless engine's containers cannot start this host's programs in their network."""
         return self.is_rootless or not self.shares_this_host()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import sys
 import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
@@ -16,6 +17,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+BASE_VARIABLE = "PLANC_RUNNER_BASE"
 NAME_VARIABLE = "PLANC_RUNNER_NAME"
 """Set in every runner container."""
 VARIABLE = "PLANC_RUNNER_CONTEXT"
@@ -90,6 +92,12 @@ class RunnerContext:
                 with suppress(OSError):  # Another session was faster.
                     Path(scratch, "new").rename(copy)
         return copy
+
+
+def base_image() -> str:
+    """Return the image with this Python version from which a runner's image is built."""
+    major, minor = sys.version_info[:2]
+    return os.environ.get(BASE_VARIABLE) or f"python:{major}.{minor}-slim"
 
 
 def current() -> RunnerContext | None:

@@ -423,6 +423,14 @@ class HasRemarks(Protocol):
 
 
 @runtime_checkable
+class HasWeakerModes(Protocol):
+    """A world that falls back to a mode in which a healthy system can fail."""
+
+    def weakness(self) -> str | None:
+        """Return one sentence with that mode and the remedy, or None in a full mode."""
+
+
+@runtime_checkable
 class TimestampsOutput(Protocol):
     """A world that knows when each log line was written."""
 

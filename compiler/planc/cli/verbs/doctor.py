@@ -7,15 +7,13 @@ single thread.
 from __future__ import annotations
 
 import subprocess
-import sys
 from collections.abc import Sequence
 
+from planc.cli import engine_options
 from planc.cli.arguments import Parser
 from planc.exit_status import FINDINGS
+from planc.project.host_capabilities import MODULE, PORTABLE_MODULE, doctor_command
 from planc_vocabulary.platform_support import runs_natively
-
-MODULE = "planc_runtime.doctor"
-PORTABLE_MODULE = "planc_runtime.portable_doctor"
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -32,7 +30,8 @@ def main(arguments: Sequence[str]) -> int:
         default="text",
         help="output format (default: text)",
     )
+    engine_options.add_option(parser)
     options = parser.read(arguments)
     module = MODULE if runs_natively("local") else PORTABLE_MODULE
-    command = [sys.executable, "-m", module, "--format", options.format]
+    command = doctor_command(module, options.format, options.allow_remote_engine)
     return subprocess.run(command, check=False).returncode

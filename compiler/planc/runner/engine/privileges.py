@@ -6,10 +6,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.container_engine import runner_context
+from planc_runtime.container_engine import network_privileges, runner_context
 from planc_runtime.container_engine.description import Description
-
-_CAPABILITIES = ("NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_PTRACE")
 
 
 @dataclass(frozen=True)
@@ -27,7 +25,7 @@ class Privileges:
     def __str__(self) -> str:
         found = ["the engine's socket", "the pid namespace of its host"] * self.needs_socket
         if self._builds_networks:
-            found.append(f"the capabilities {', '.join(_CAPABILITIES)}")
+            found.append(f"the capabilities {', '.join(network_privileges.CAPABILITIES)}")
             found.append("no seccomp, AppArmor or SELinux profile")
         if "external" in self.backends:
             found.append("the engine's default network")
@@ -37,10 +35,7 @@ class Privileges:
         """`socket` is the path of the engine's socket on the engine's host."""
         found: dict[str, Any] = {} if "external" in self.backends else {"NetworkMode": "none"}
         if self._builds_networks:
-            found["CapAdd"] = list(_CAPABILITIES)
-            found["SecurityOpt"] = ["seccomp=unconfined", "apparmor=unconfined", "label=disable"]
-            # The test network sets the sysctls of its own namespaces in /proc/sys.
-            found["ReadonlyPaths"] = []
+            found |= network_privileges.host_config()
         if self.needs_socket:
             found["PidMode"] = "host"
             found["Mounts"] = [{"Type": "bind", "Source": socket, "Target": runner_context.SOCKET}]

@@ -14,6 +14,7 @@ from typing import Any
 from planc_runtime.backends.docker import host_commands, host_image_builder, netns_server
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.ownership_labels import Labels
+from planc_runtime.container_engine.network_privileges import CAPABILITIES
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_rules import Pairs
 from planc_runtime.linux.netns import namespaces
@@ -28,8 +29,6 @@ _START = (
     "from planc_runtime.backends.docker.netns_server import main; main()"
 )
 _TIMEOUT = 20.0
-_LINUX_CAPABILITIES = ("NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_PTRACE")
-"""The Linux capabilities that the server needs in addition to the defaults."""
 _CAP_DAC_READ_SEARCH = 2
 _probed_modes: dict[str, NetworkMode] = {}
 """Cached probe results, by the engine's socket."""
@@ -114,7 +113,7 @@ def _start(engine: EngineClient, run_labels: Labels, image: str, names: Path) ->
     except DockerException as error:
         raise CannotRun(
             f"the container engine cannot start the test network: {explain(error)}",
-            help="it needs the capabilities " + ", ".join(_LINUX_CAPABILITIES),
+            help="it needs the capabilities " + ", ".join(CAPABILITIES),
         ) from None
 
 
@@ -123,7 +122,7 @@ def _run(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> A
     # The server starts the commands of a node's user, who may have to traverse a closed directory.
     passed_on = ["DAC_READ_SEARCH"] if namespaces.has_capability(_CAP_DAC_READ_SEARCH) else []
     settings = api.create_host_config(
-        cap_add=[*_LINUX_CAPABILITIES, *passed_on],
+        cap_add=[*CAPABILITIES, *passed_on],
         # Mount the whole scenario directory, which receives the hosts files and write journals.
         mounts=[
             *host_image_builder.mounts(),

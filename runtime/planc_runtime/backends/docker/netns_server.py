@@ -23,10 +23,9 @@ from typing import Any
 from planc_runtime.backends.docker import host_command_server, node_disk
 from planc_runtime.backends.docker.launcher_server import ContainerInjectors, tree_root
 from planc_runtime.linux.coverage_snapshot import snapshot  # noqa: F401 (a crash must not wait for it)
-from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.detection import container_probe
 from planc_runtime.linux.host_faults.injector import State
-from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
+from planc_runtime.linux.netns.rpc_server import NetnsServer, Reply
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.process.server_children import ServerChildren
@@ -61,11 +60,7 @@ class ContainerNetnsServer(NetnsServer):
 
     def _do_probe(self) -> Reply:
         """Probe the network and process capabilities of this kernel."""
-        network, nodes = network_mode.probe(ROOT), feature_probe.probe()
-        return {
-            "capabilities": sorted({*network.capabilities, *nodes.capabilities}),
-            "missing": {**network.missing, **nodes.missing},
-        }, []
+        return container_probe.probe(), []
 
     def _do_number(self, name: str) -> Reply:
         return self._bridge.number(name), []

@@ -40,6 +40,7 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.process import procfs
@@ -115,6 +116,10 @@ class LocalWorld(WatchedWorld):
                 "externally"
             )
         return self._network.broken
+
+    def weakness(self) -> str | None:
+        """See `HasWeakerModes`."""
+        return network_mode.weakness(network_mode.select())
 
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))

@@ -51,7 +51,12 @@ from planc_runtime.errors import (
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.backend import (
+    HasRemarks,
+    HasWeakerModes,
+    ReportsBreakage,
+    ReportsUnsupported,
+)
 from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -437,6 +442,9 @@ class ScenarioOutcome:
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
+        world, has_passed = self.topology.world, summary.verdict is ScenarioVerdict.PASSED
+        if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
+            summary.remarks.insert(0, weakness)
         summary.not_executed = [
             OmissionSummary(
                 line=str(self.config.line(entry.location)), text=entry.text, reason=entry.reason

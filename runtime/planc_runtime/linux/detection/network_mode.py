@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.linux.detection.network_setup_hints import remedies
 from planc_runtime.linux.netns import namespaces
 from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
@@ -86,9 +87,18 @@ def probe(name: str) -> NetworkMode:
         return NetworkMode(LOOPBACK, missing=dict.fromkeys(NETWORK_CAPABILITIES, _SHARED))
     if name == ROOT and not namespaces.has_sys_admin():
         return NetworkMode(name, missing={"partition": _missing_privilege()})
-    missing: dict[str, str] = _run_probe(name)["missing"]
-    if "partition" in missing:
-        return NetworkMode(name, missing=missing)
+    mode = try_faults(name)
+    if "partition" in mode.missing:
+        return NetworkMode(name, missing={"partition": mode.missing["partition"]})
+    return mode
+
+
+def try_faults(name: str) -> NetworkMode:
+    """Return whatever works in a mode, even without partitions. `docker` has no other mode."""
+    found = _run_probe(name)
+    missing: dict[str, str] = found["missing"]
+    if not found.get("connects"):
+        missing = dict.fromkeys(NETWORK_CAPABILITIES, missing["partition"])
     if name == REDIRECT:
         missing |= {
             capability: _PROXY_LIMITS.get(capability, _NO_PACKETS)
@@ -97,6 +107,33 @@ def probe(name: str) -> NetworkMode:
     if "slow" in missing:
         missing |= dict.fromkeys(_IMPAIRMENTS, missing["slow"])
     return NetworkMode(name, NETWORK_CAPABILITIES - set(missing), missing)
+
+
+def refusals(selected: NetworkMode) -> list[str]:
+    """Return the kernel's reasons for the limits of a mode, or for rejecting the better modes."""
+    if selected.name in (ROOT, USERNS):
+        return [*selected.missing.values()]
+    better = map(probe, MODES[: MODES.index(selected.name)])
+    return [mode.missing["partition"] for mode in better if not mode.capabilities]
+
+
+def fixes(selected: NetworkMode) -> list[str]:
+    """Return the ways to what a mode lacks, with the most likely one first."""
+    found = remedies(refusals(selected))
+    if (variable := active_variable()) and selected.missing:
+        found.insert(0, f"unset {variable}, which forces this network mode")
+    return found
+
+
+def weakness(selected: NetworkMode) -> str | None:
+    """Describe a mode in which a healthy system can fail, with the remedy."""
+    if selected.name in (ROOT, USERNS):
+        return None
+    remedy = ", or ".join(fixes(selected)) or "see `planc doctor`, or use `--on docker`"
+    return (
+        f"the network mode was `{selected.name}`, in which nodes share this host's network, their "
+        f"names do not resolve, and some faults are missing; for the full network: {remedy}"
+    )
 
 
 def _missing_privilege() -> str:

@@ -13,7 +13,7 @@ _SYSCTLS = {
     "user/max_net_namespaces": ("0", "15000"),
 }
 """Sysctls, each with the value that forbids namespaces and a value that allows them."""
-_MODULES = "bridge veth nf_tables nft_fwd_netdev nft_reject_ipv4 inet_diag tcp_diag"
+_MODULES = "bridge veth nf_tables nft_reject_inet inet_diag tcp_diag"
 _CONTAINER = (
     "in a container: `docker run --cap-add SYS_ADMIN --cap-add NET_ADMIN "
     "--security-opt seccomp=unconfined --security-opt apparmor=unconfined ...`"

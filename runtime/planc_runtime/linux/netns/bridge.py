@@ -17,7 +17,7 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc_runtime.linux.netns import ethernet_frames, namespaces, nftables
+from planc_runtime.linux.netns import link_table, namespaces, nftables
 from planc_runtime.linux.netns.rtnetlink import LOOPBACK, Interfaces
 
 NETWORK = ipaddress.ip_network("10.77.0.0/16")
@@ -25,7 +25,7 @@ NETWORK6 = ipaddress.ip_network("fd77::/64")
 """Unique local addresses (RFC 4193). Host n is 10.77.0.n and fd77::n, with n in hexadecimal."""
 _LINK_LOCAL = ipaddress.ip_network("fe80::/64")
 INTERFACE = "eth0"
-_BRIDGE = "hub"
+BRIDGE = "hub"
 _MULTICAST_ROUTES = (("224.0.0.0", 4), ("255.255.255.255", 32))
 """The routes for multicast and broadcast. Any other address is immediately unreachable."""
 BACKOFF = "net.ipv4.tcp_rto_max_ms"
@@ -73,11 +73,22 @@ class Bridge:
         self.without_ipv6 = ""
         """The reason why hosts have no IPv6 address, or an empty string if they have one."""
         self._interfaces = Interfaces()
-        self._bridge = self._interfaces.add_bridge(_BRIDGE)
+        self._bridge = self._interfaces.add_bridge(BRIDGE)
         self._disable_autoconf(self._interfaces, self._bridge)
         self._interfaces.up(LOOPBACK)
         self._interfaces.up(self._bridge)
-        self.links = _link_table()
+        self._links: link_table.LinkTable | OSError
+        try:
+            self._links = link_table.create()
+        except OSError as error:
+            self._links = error
+
+    @property
+    def links(self) -> link_table.LinkTable:
+        """Raises OSError if the kernel cannot filter links. Hosts are connected all the same."""
+        if isinstance(self._links, OSError):
+            raise self._links
+        return self._links
 
     def number(self, name: str) -> int:
         """Return the number from which a host's addresses are derived. The host need not exist
@@ -111,6 +122,8 @@ class Bridge:
             interfaces.add_route(index, destination, prefix)
         host = Host(name, address, address6, mac, network, veth, port, interfaces, index)
         self._disable_autoconf(self._interfaces, port)
+        if not isinstance(self._links, OSError):
+            self._links.attach(veth, port)
         self._interfaces.up(port, bridge=self._bridge)
         self._add_neighbours(host)
         _wait_until_up(interfaces, host.index)
@@ -118,17 +131,6 @@ class Bridge:
         self._interfaces.forward(port)
         self.hosts[name] = host
         return host
-
-    def add_veth_pair(self, name: str, other: str) -> int:
-        """Create a veth pair with both ends in this namespace, and return the index of the first
-        end.
-        """
-        index = self._interfaces.add_veth(name, other, b"\x02" + bytes(5), self.network)
-        for end in (index, self._interfaces.index(other)):
-            self._disable_autoconf(self._interfaces, end)
-            self._interfaces.up(end)
-        _wait_until_up(self._interfaces, index)
-        return index
 
     def limit_backoff(self, name: str, seconds: float | None) -> float:
         """Limit TCP's retransmission timeout for the new sockets of a host. None restores the
@@ -223,38 +225,6 @@ class Bridge:
             with namespaces.inside(host.network):
                 host.refusals = _refusing_table()
         return host.refusals
-
-
-def _link_table() -> nftables.Table:
-    """Create the table that filters every frame once per outgoing port.
-
-    It drops the frames of pairs in the set `cut`. It also drops multicast frames for pairs in the
-    set `led`, because the switch delivers those. Unicast frames of such pairs never reach the
-    bridge. IGMP and MLD reports are dropped first and not counted, because they are not traffic of
-    the system.
-    """
-    table = nftables.Table(nftables.BRIDGE)
-    ports = (
-        nftables.meta(nftables.IN_INTERFACE, nftables.register(0)),
-        nftables.meta(nftables.OUT_INTERFACE, nftables.register(1)),
-    )
-    for name in ("cut", "led"):
-        table.add_set(name, 8)
-    igmp, mld = (
-        nftables.match_header(protocol, header, nftables.register(0))
-        for protocol, header in ethernet_frames.MEMBERSHIP_REPORTS
-    )
-    table.add_chain("forward", nftables.FORWARD, *igmp, nftables.drop())
-    table.add_rule("forward", *mld, nftables.drop())
-    table.add_rule("forward", *ports, nftables.lookup("cut", nftables.register(0)), nftables.drop())
-    table.add_rule(
-        "forward",
-        *nftables.match_multicast(nftables.register(2)),
-        *ports,
-        nftables.lookup("led", nftables.register(0)),
-        nftables.drop(),
-    )
-    return table
 
 
 def _wait_until_up(interfaces: Interfaces, index: int) -> None:

@@ -29,6 +29,8 @@ IPv6, only MLD messages have hop-by-hop options.
 _IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
 _WITH_PORTS = (socket.IPPROTO_TCP, socket.IPPROTO_UDP)
 _IPV6_FRAGMENT = 44
+STEERED = 0x7FFF_FFFF
+"""The mark of the unicast frames that the switch delivers instead of the bridge."""
 PORT_PROBE = b"planc port probe"
 """The payload of the segments that verify a fault on one port."""
 

@@ -32,7 +32,8 @@ INET, NETDEV, BRIDGE = 1, 5, 7
 """The families of tables that are used here."""
 INGRESS, LOCAL_IN, FORWARD = 0, 1, 2
 """Hook numbers in the families NETDEV, INET and BRIDGE, respectively."""
-LOCAL_OUT = 3
+EGRESS, LOCAL_OUT = 1, 3
+"""Hook numbers in the families NETDEV and INET."""
 LINK_HEADER, NETWORK_HEADER, TRANSPORT_HEADER = 0, 1, 2
 MARK, IN_INTERFACE, OUT_INTERFACE, IP_VERSION, PROTOCOL = 3, 4, 5, 15, 16
 """The keys that `meta` can load."""
@@ -140,14 +141,15 @@ def match_syn() -> tuple[bytes, ...]:
     )
 
 
-def copy_to(source: int) -> bytes:
-    """Send a copy of the packet out of the interface whose index a register holds."""
-    return expression("dup", big(2, source))
+def set_mark(mark: int) -> tuple[bytes, ...]:
+    """Mark a packet. The kernel clears the mark when the packet enters another namespace."""
+    store = expression("meta", big(2, MARK), big(3, register(0)))
+    return load(struct.pack("=I", mark), register(0)), store
 
 
-def forward_to(source: int) -> bytes:
-    """Send the packet out of the interface whose index a register holds."""
-    return expression("fwd", big(1, source))
+def match_meta(what: int, value: int) -> tuple[bytes, ...]:
+    """Match a mark or the index of an interface."""
+    return meta(what, register(0)), equals(register(0), struct.pack("=I", value))
 
 
 def reject_with_reset() -> bytes:

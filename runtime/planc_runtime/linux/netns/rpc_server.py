@@ -216,7 +216,7 @@ class NetnsServer:
         return [self._bridge.limit_backoff(name, seconds) for name in names], []
 
     def _do_reset(self, pairs: list[Pair]) -> Reply:
-        return sum(tcp_reset.reset_connections(self._bridge, a, b) for a, b in pairs), []
+        return tcp_reset.reset_links(self._bridge, [(a, b, None, None) for a, b in pairs]), []
 
     def _do_counts(self, what: str) -> Reply:
         packets = {"cut": self._bridge.cut_packets, "refuse": self._bridge.refused_packets}[what]()
@@ -242,7 +242,7 @@ class NetnsServer:
         return self._port_filter.counts(entries), []
 
     def _do_reset_ports(self, links: list[PortLink]) -> Reply:
-        return sum(tcp_reset.reset_port(self._bridge, *link) for link in links), []
+        return tcp_reset.reset_links(self._bridge, [each for each in links if any(each[2:])]), []
 
     def _do_shape_port(
         self, fault: int, links: list[PortLink], rule: dict[str, Any] | None, seed: str

@@ -5,7 +5,6 @@ Their frames are dropped as they enter the bridge, before the switch could delay
 
 from __future__ import annotations
 
-import operator
 import socket
 import struct
 from collections import Counter
@@ -34,16 +33,9 @@ class SilentCuts:
 
     def begin(self, fault: int, links: Sequence[PortLink]) -> int:
         """Drop the frames of the connections that are open on links, and return their number."""
-        ports = {(a, b): numbers for a, b, *numbers in links}
-        lost = self._faults[fault] = {}
-        for host in {a for a, _ in ports}:
-            lost[host] = [
-                end
-                for end in tcp_reset.ends_of(self._bridge, host, tcp_reset.OPEN)
-                if (wanted := ports.get((host, end.peer)))
-                and (not any(wanted) or any(map(operator.eq, wanted, end.ports)))
-            ]
-            self._mute(host, lost[host], +1)
+        lost = self._faults[fault] = tcp_reset.ends_on(self._bridge, links, tcp_reset.OPEN)
+        for host, ends in lost.items():
+            self._mute(host, ends, +1)
         return sum(map(len, lost.values()))
 
     def end(self, fault: int) -> None:
@@ -58,7 +50,7 @@ class SilentCuts:
 
     def _destroy(self, host: str, ends: Sequence[End], muted: Sequence[End]) -> None:
         try:
-            tcp_reset.destroy(self._bridge, host, ends)
+            tcp_reset.destroy(self._bridge, {host: ends})
         finally:
             self._mute(host, muted, -1)
 

@@ -14,7 +14,7 @@ from planc_runtime.linux.netns.ethernet_frames import (
     transport_of,
 )
 
-FIN, SYN, ACK = 0x01, 0x02, 0x10
+FIN, SYN, RST, ACK = 0x01, 0x02, 0x04, 0x10
 _FLAGS, _CHECKSUM = 13, 16
 
 

@@ -1,7 +1,10 @@
 """Nftables rules that divert the frames of impaired links from the kernel bridge to the user-space
 switch.
 
-An ingress rule on each bridge port looks up (port, destination) and forwards matches to the switch.
+An ingress rule on each bridge port looks up (port, destination) and marks matches. The link table
+drops marked frames, and the switch reads their copies on the bridge's own interface. That needs
+neither `fwd` nor `dup`, which WSL 2 lacks.
+
 Healthy links never leave the kernel. Partitioned links are not steered, because their packets must
 hit the drop rule. The switch gets a copy of each multicast frame and delivers it over impaired
 links, while the bridge delivers it over the others.
@@ -20,12 +23,10 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc_runtime.linux.netns import namespaces, nftables
-from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Host, Pair
+from planc_runtime.linux.netns.bridge import BRIDGE, INTERFACE, Bridge, Host, Pair
+from planc_runtime.linux.netns.ethernet_frames import STEERED
 from planc_runtime.linux.netns.userspace_ethernet_switch import Switch
 from planc_runtime.linux.process import libc
-
-ENTRANCE, SWITCH = "steer", "switch"
-"""The two ends of the veth pair that leads to the switch."""
 
 _SIOCETHTOOL = 0x8946
 _SET_SEGMENTATION = (0x1F, 0x24)
@@ -137,13 +138,9 @@ class Steering:
     def _change(self, new: set[Pair], removed: set[Pair]) -> None:
         """Start and stop steering pairs atomically, for both unicast and multicast frames."""
         assert self._table is not None
-        bridge, left = self._bridge, self._steered - removed
-        before, after = ({source for source, _ in pairs} for pairs in (self._steered, left | new))
+        bridge = self._bridge
         batch = self._table.changes("led", map(self._key, new), map(self._key, removed))
         batch += bridge.links.changes("led", map(bridge.key, new), map(bridge.key, removed))
-        batch += self._table.changes(
-            "copied", map(self._port, after - before), map(self._port, before - after)
-        )
         if batch:
             self._table.commit(batch)
 
@@ -158,26 +155,14 @@ class Steering:
             nftables.meta(nftables.IN_INTERFACE, nftables.register(0)),
             nftables.payload(nftables.LINK_HEADER, 0, 6, nftables.register(1)),
             nftables.lookup("led", nftables.register(0)),
-            nftables.load(struct.pack("=I", self._entrance), nftables.register(0)),
-            nftables.forward_to(nftables.register(0)),
+            *nftables.set_mark(STEERED),
             device=host.veth,
-        )
-        self._table.add_rule(
-            host.veth,
-            *nftables.match_multicast(nftables.register(0)),
-            nftables.meta(nftables.IN_INTERFACE, nftables.register(0)),
-            nftables.lookup("copied", nftables.register(0)),
-            nftables.load(struct.pack("=I", self._entrance), nftables.register(0)),
-            nftables.copy_to(nftables.register(0)),
         )
         self._chains.add(host.name)
 
     def _key(self, pair: Pair) -> bytes:
         source, target = (self._bridge.hosts[name] for name in pair)
         return struct.pack("=I", source.port) + target.mac + b"\0\0"
-
-    def _port(self, name: str) -> bytes:
-        return struct.pack("=I", self._bridge.hosts[name].port)
 
     def _segment(self) -> None:
         """Disable segmentation offload where a rule acts on packets, or it would hit whole
@@ -191,10 +176,8 @@ class Steering:
     # --- the switch ---------------------------------------------------------------------------
 
     def _open(self) -> None:
-        self._entrance = self._bridge.add_veth_pair(ENTRANCE, SWITCH)
         self._table = nftables.Table(nftables.NETDEV)
         self._table.add_set("led", 12)
-        self._table.add_set("copied", 4)
         parent_socket, child_socket = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         supervisor = os.getpid()
         self.process = os.fork()
@@ -260,7 +243,7 @@ def _run_switch(channel: socket.socket, supervisor: int) -> None:
         with contextlib.suppress(OSError):
             # This needs root. It keeps a node that saturates the CPU from slowing the links down.
             os.setpriority(os.PRIO_PROCESS, 0, _PRIORITY)
-        Switch(SWITCH, channel).run()
+        Switch(BRIDGE, channel).run()
         status = 0
     except BaseException:
         sys.excepthook(*sys.exc_info())

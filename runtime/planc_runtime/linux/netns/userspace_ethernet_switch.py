@@ -1,7 +1,7 @@
 """User-space Ethernet switch process that delays, drops and corrupts frames to inject network
 faults.
 
-The kernel steers frames to one interface, and the switch sends them to the port of their
+It reads the steered frames on the interface of the bridge, and sends them to the port of their
 destination. It receives link rules over a socket and exits when that socket closes.
 """
 
@@ -18,13 +18,14 @@ import time
 from collections import Counter
 from typing import Any
 
-from planc_runtime.linux.netns import ethernet_frames
+from planc_runtime.linux.netns import ethernet_frames, socket_filter
 from planc_runtime.linux.netns.link_impairment import Departures, Link
 from planc_runtime.linux.netns.probe_socket import ETHERTYPE
 from planc_runtime.linux.netns.reply_cutter import ReplyCutter
 
 _SOL_PACKET = 263
 _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23
+_ADD_MEMBERSHIP, _PROMISCUOUS = 1, 1
 _SO_RCVBUFFORCE = 33
 _ETH_P_ALL = 3
 _BUFFER = 64 << 20
@@ -68,7 +69,7 @@ class Route:
 class Switch:
     def __init__(self, interface: str, channel: socket.socket) -> None:
         self._channel = channel
-        self._frames = _port(interface, _ETH_P_ALL)
+        self._frames = _tap(interface)
         self._ports: dict[str, socket.socket] = {}
         self._routes: dict[bytes, Route] = {}
         """The routes by destination and source address."""
@@ -225,7 +226,7 @@ class Switch:
         addresses = bytes.fromhex(key)
         if addresses not in self._routes:
             if port not in self._ports:
-                self._ports[port] = _port(port, 0)
+                self._ports[port] = _port(port)
             new_route = Route(Link(source, target, seed), self._ports[port])
             self._routes[addresses] = new_route
             self._from.setdefault(addresses[6:], []).append(new_route)
@@ -283,8 +284,23 @@ class Timer:
             return
 
 
-def _port(interface: str, kind: int) -> socket.socket:
-    """Open a packet socket on an interface that receives the EtherType `kind` (0 for none)."""
+def _tap(bridge: str) -> socket.socket:
+    """Open a socket that receives the steered and the multicast frames of a bridge."""
+    tap = _port(bridge)
+    socket_filter.accept_any(
+        tap,
+        (socket_filter.MARK, socket_filter.EQUALS, ethernet_frames.STEERED),
+        (0, socket_filter.HAS_BITS, _GROUP << 24),
+    )
+    # Only a promiscuous bridge shows the frames that it forwards.
+    membership = struct.pack("=iH10x", socket.if_nametoindex(bridge), _PROMISCUOUS)
+    tap.setsockopt(_SOL_PACKET, _ADD_MEMBERSHIP, membership)
+    tap.bind((bridge, _ETH_P_ALL))
+    return tap
+
+
+def _port(interface: str) -> socket.socket:
+    """Open a packet socket on an interface, which receives nothing yet."""
     port = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
     port.setsockopt(_SOL_PACKET, _VNET_HEADER, 1)
     port.setsockopt(_SOL_PACKET, _IGNORE_OUTGOING, 1)
@@ -293,6 +309,6 @@ def _port(interface: str, kind: int) -> socket.socket:
         port.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, _BUFFER)
     except OSError:
         port.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _BUFFER)
-    port.bind((interface, kind))
+    port.bind((interface, 0))
     port.setblocking(False)
     return port

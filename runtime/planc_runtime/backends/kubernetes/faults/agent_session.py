@@ -26,8 +26,8 @@ _MODULES = {
         *(
             f"planc_runtime.linux.netns.{name}"
             for name in (
-                "netlink", "nftables", "rtnetlink", "namespaces", "tcp_reset", "ethernet_frames",
-                "link_impairment",
+                "netlink", "nftables", "rtnetlink", "namespaces", "ethernet_frames", "tcp_segments",
+                "socket_filter", "reset_segments", "tcp_reset", "link_impairment",
             )
         ),
         *(

@@ -1,0 +1,74 @@
+"""The nftables table that filters every frame of the bridge once per outgoing port.
+
+It drops the frames of the pairs of ports in the set `cut`. It also drops what the switch delivers:
+marked frames, and the multicast frames of pairs in the set `led`. IGMP and MLD reports are dropped
+first and not counted, because they are not traffic of the system.
+"""
+
+from __future__ import annotations
+
+import struct
+
+from planc_runtime.linux.netns import ethernet_frames, nftables
+from planc_runtime.linux.netns.nftables import register
+
+_BEFORE_STEERING = -2
+
+
+class LinkTable(nftables.Table):
+    def __init__(self, family: int) -> None:
+        super().__init__(family, "planc_links")
+        for name in ("cut", "led"):
+            self.add_set(name, 8)
+
+    def attach(self, veth: str, port: int) -> None:
+        """Filter the frames of a new port of the bridge."""
+
+    def _filter(self, chain: str, hook: int, *ports: bytes, device: str | None = None) -> None:
+        """`ports` load the incoming and the outgoing port into the first two registers."""
+        first, *others = (
+            *(nftables.match_header(*e, register(0)) for e in ethernet_frames.MEMBERSHIP_REPORTS),
+            nftables.match_meta(nftables.MARK, ethernet_frames.STEERED),
+            (*ports, nftables.lookup("cut", register(0))),
+            (*nftables.match_multicast(register(2)), *ports, nftables.lookup("led", register(0))),
+        )
+        self.add_chain(chain, hook, *first, nftables.drop(), device=device)
+        for rule in others:
+            self.add_rule(chain, *rule, nftables.drop())
+
+
+class _InBridge(LinkTable):
+    def __init__(self) -> None:
+        super().__init__(nftables.BRIDGE)
+        source = nftables.meta(nftables.IN_INTERFACE, register(0))
+        target = nftables.meta(nftables.OUT_INTERFACE, register(1))
+        self._filter("forward", nftables.FORWARD, source, target)
+
+
+class _OnPorts(LinkTable):
+    """The fallback for a kernel without the bridge family, such as WSL 2's. It needs Linux 5.16.
+
+    An egress hook does not know the incoming port, so each frame carries that as its mark.
+    """
+
+    def __init__(self) -> None:
+        super().__init__(nftables.NETDEV)
+        # A kernel without the hook must refuse now, and not when a host is added.
+        self.add_chain("trial", nftables.EGRESS, nftables.accept(), device="lo")
+
+    def attach(self, veth: str, port: int) -> None:
+        mark = nftables.set_mark(port)
+        self.add_chain(
+            f"from_{veth}", nftables.INGRESS, *mark, device=veth, priority=_BEFORE_STEERING
+        )
+        source = nftables.meta(nftables.MARK, register(0))
+        target = nftables.load(struct.pack("=I", port), register(1))
+        self._filter(f"to_{veth}", nftables.EGRESS, source, target, device=veth)
+
+
+def create() -> LinkTable:
+    """Create the table in this namespace. Raises OSError if the kernel has neither kind."""
+    try:
+        return _InBridge()
+    except OSError:
+        return _OnPorts()
