@@ -37,7 +37,7 @@ def test_init_observes_the_stack(laptop: Laptop) -> None:
     output = laptop.planc("init")
     assert "could not observe" not in output
     assert "GET /" in output
-    assert "1 passed" in laptop.planc("run", "-k", "restarted")
+    assert "1 passed" in laptop.planc("run")
 
 
 @pytest.mark.nightly

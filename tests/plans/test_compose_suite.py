@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -58,9 +59,9 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     override = "services: {api: {environment: {NEVER_RECONNECT: '1'}}}\n"
     (stack / "compose.override.yaml").write_text(override)
     planc(stack, "init")
-    output, verdicts = planc(stack, "run", "-k", "restarted")
+    output, verdicts = planc(stack, "run", "plans/stack.plan")
     assert verdicts == ["failed"], output
-    assert "the last fault was `start db`" in output
+    assert re.search(r"the last fault was `[^`]*\bdb\b", output)
     assert "gateway was not ready: exec" in output
 
 
@@ -71,5 +72,5 @@ def test_the_generated_plan_finds_data_outside_a_volume(stack: Path) -> None:
     output, _ = planc(stack, "init")
     assert "api -> cache, api -> db, gateway -> api, worker -> cache, worker -> db" in output
     assert "each acknowledged POST /orders is read back: GET /orders/{id}" in output
-    output, verdicts = planc(stack, "run", "-k", "replaced")
+    output, verdicts = planc(stack, "run", "plans/stack.plan")
     assert verdicts == ["failed"], output

@@ -5,14 +5,24 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import textwrap
 from pathlib import Path
 
 import pytest
 
 from planc.cli.engine_options import Place
 from planc.cli.main import main
+from planc.cli.output.progress import NoticeDisplay
 from planc.cli.verbs import init
+from planc.scaffold import project_files
+from planc.scaffold.request_templates import Request
+from planc.scaffold.stack_facts import Entry, Operation, StackFacts
+from planc.scaffold.stack_observer import NotObserved
+from planc_runtime.backends.docker.images.context_archive import ContextArchive
+from planc_runtime.engine.startup.own_files import OwnFiles
+from planc_vocabulary.build_context import IgnoreRules
 from planc_vocabulary.compose.loader import DEFAULT_FILES
+from planc_vocabulary.compose.stack import Stack
 
 SUITE = Path(__file__).parents[2] / "plans/compose"
 STACK = """\
@@ -286,3 +296,75 @@ def test_a_compose_file_in_a_subfolder_is_mentioned(capsys: pytest.CaptureFixtur
     Path("deploy/docker-compose.yml").write_text(STACK)
     assert main(["init"]) == 0
     assert "`planc init deploy`" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    "store",
+    [
+        {"image": "postgres:17", "ports": ["9000:5433"]},
+        {"image": "elasticsearch", "ports": ["9200:9200"]},
+        {"image": "x", "ports": ["5672:5672", "15672:15672"]},
+    ],
+)
+def test_no_http_goes_to_a_database(store: object, capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text(json.dumps({"services": {"a": {"image": "a"}, "b": store}}))
+    Path("openapi.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
+    assert "over http" not in plan(capsys)
+
+
+def test_without_a_write_the_printed_lines_run_the_tests_of_the_project(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    Path("compose.yaml").write_text(STACK)
+    text = plan(capsys)
+    (advice,) = re.findall(r"(?s) +workload own_tests.*own_tests }\n", capsys.readouterr().out)
+    Path("plans/stack.plan").write_text(text + textwrap.dedent(advice))
+    assert main(["check"]) == 0
+
+
+def observed(
+    monkeypatch: pytest.MonkeyPatch, exits: dict[str, int], missing: dict[str, str]
+) -> str:
+    """Return the plan for a stack that cannot start while it has one of `exits`."""
+
+    def observe(root: Path, config: object, use: str, stack: Stack, *_: object) -> StackFacts:
+        if exits.keys() & stack.services.keys():
+            raise NotObserved("it ended", exits)
+        read = Operation(Request("get_a", "GET", "/a"), reaches=frozenset({"db"}))
+        return StackFacts(True, [Entry("web-app", 3000, operations=[read])], [("web-app", "db")])
+
+    monkeypatch.setattr(project_files, "observe", observe)
+    Path("compose.yaml").write_text(STACK + "  browser: {image: x}\n")
+    project = project_files.stack_project(Path.cwd(), "compose.yaml")
+    project_files.observe_project(Path.cwd(), project, NoticeDisplay(), missing)
+    return project.files[project.plan_path]
+
+
+def test_only_a_tool_may_exit_without_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+    text = observed(monkeypatch, {"browser": 1, "worker": 0}, {})
+    assert "without browser, worker" in text
+    assert re.findall(r'expect reached "a running (\w+)', text) == ["worker"]
+    with pytest.raises(NotObserved):
+        observed(monkeypatch, {"db": 0}, {})
+
+
+@pytest.mark.parametrize("kind", ["cut", "slow", "pause"])
+def test_a_fault_that_the_engine_lacks_is_left_out(
+    kind: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    faults = re.findall(r"at \d\w+ +(\w+)", observed(monkeypatch, {}, {kind: "no kernel module"}))
+    assert {"cut", "slow", "pause"} - set(faults) == {kind}
+
+
+def test_the_files_of_planc_are_no_reason_to_build_an_image() -> None:
+    def digest() -> str:
+        is_own = OwnFiles(Path.cwd()).includes
+        outputs = [Path.cwd() / ".planc"]
+        return ContextArchive(Path.cwd(), None, "", IgnoreRules(), outputs, list, is_own).digest()
+
+    Path("compose.yaml").write_text(STACK)
+    before = digest()
+    assert main(["init"]) == main(["compile"]) == 0
+    assert digest() == before
+    Path("plans/prices.py").touch()
+    assert digest() != before

@@ -3,37 +3,36 @@
 from __future__ import annotations
 
 import math
-import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Iterator, Sequence
 
+from planc.scaffold.client_operations import ClientOperations
+from planc.scaffold.plan_syntax import action, literal, printable, selector, signature
+from planc.scaffold.record_checks import FRESH, RecordChecks
 from planc.scaffold.request_templates import (
-    DIGITS,
-    DIGITS_BASE,
-    INTEGER,
     KEY,
-    NUMBER,
-    Place,
     Request,
 )
 from planc.scaffold.stack_facts import NEEDS_LOGIN, Entry, Login, Operation
+from planc.vocabulary.incidents import duration_text
 from planc_vocabulary.compose.stack import plan_name
 
-_ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "\\t"}
-_ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + int(n)}}", KEY: "{id}"}
 _MIN_TIMEOUT = 2
 _MAX_REJECTED = 4
 _BOUND, _WORK_BOUND = 5, 8
 """The seconds in which an acknowledged write must become readable, and its work be done."""
 _THINK_SECONDS = 0.2
 _LOGIN_TIMEOUT = 10
-_FRESH = "unique_number()"
 
 
 class ApiDeclarations:
-    """`unique` returns a name that the plan does not have yet."""
+    """`unique` returns a name that the plan does not have yet.
 
-    def __init__(self, entry: Entry, group: str, unique: Callable[[str], str]) -> None:
+    `lead` is the number of milliseconds for which a load runs before its fault, if any does.
+    """
+
+    def __init__(
+        self, entry: Entry, group: str, unique: Callable[[str], str], lead: int | None
+    ) -> None:
         self.entry = entry
         self.group = group
         name = plan_name(entry.service)
@@ -43,11 +42,12 @@ class ApiDeclarations:
         work = [each.completion.seconds for each in entry.operations if each.completion]
         self._work_seconds = max(work, default=0.0)
         self.bound = _WORK_BOUND + math.ceil(5 * self._work_seconds) if work else _BOUND
-        self._declared: dict[str, str] = {}
-        """The text of each operation after its name, by name."""
+        self._operations = ClientOperations(self.client, group)
         self._checks: list[str] = []
-        self._lookups: list[tuple[str, str]] = []
-        """Each write that is read back, with the call that finds it."""
+        self.records: list[RecordChecks] = []
+        self._pause = "" if lead is None else duration_text(lead + 200)
+        self._creations: list[str] = []
+        self._changes: list[str] = []
         self._mix: list[str] = []
         if self._login:
             # A call whose login fails is never sent, which would only be inconclusive.
@@ -59,51 +59,46 @@ class ApiDeclarations:
             rejected = [each for each, _ in entry.rejected if not each.has(KEY)]
             self._mix = [self._declare(each) for each in rejected[:_MAX_REJECTED]]
         self._traffic = unique(f"{name}_traffic") if self._mix else ""
-        self._writes = unique(f"{name}_writes") if self._lookups else ""
+        self._writes = unique(f"{name}_writes") if self._creations else ""
+        self.changes = unique(f"{name}_changes") if self._changes else ""
+        """The workload for a fault that begins under load."""
 
     @property
     def workloads(self) -> list[str]:
         return [each for each in (self._traffic, self._writes) if each]
 
     def _add(self, operation: Operation) -> None:
-        request = operation.request
-        name = self._declare(request, self._key_of(operation))
-        argument = _FRESH if request.is_unique else ""
-        if read := operation.read_back:
-            found = f" returns if {' and '.join(_signs(operation, read))} then n else none"
-            parameters = "id, n" if read.has(KEY) else "n"
-            finder = self._named(f"find_{name}", f"({parameters}) {action(read)}{found}")
-            self._lookups.append((name, self.call(finder, parameters.replace("id", "result"))))
-            # A write that goes through a queue works again only when it arrives.
-            create = f"{'let id = ' * read.has(KEY)}call {name}(n)"
-            find = f"let found = call {finder}({parameters}) until found == n within {self.bound}s"
-            flow = self._named(f"{name}_and_find", f"(other n) flow {{\n{create}\n{find}\n}}")
-            self._checks.append(self.call(flow, _FRESH))
+        request, done = operation.request, operation.completion
+        is_followed = bool(operation.read_back or operation.listing)
+        number = "n" * (is_followed or request.is_unique)
+        text = f"({number and 'other n'}) {action(request)}{self._key_of(operation)}"
+        name = self._operations.declare(request.name, text)
+        if is_followed:
+            record = RecordChecks(operation, name, self._operations, f"{self.bound}s")
+            self.records.append(record)
+            self._creations.append(name)
+            self._checks += record.repeated
+            # A worker cannot finish a record that is gone.
+            self._changes += [] if done or not self._pause else record.late_changes(self._pause)
         else:
-            self._checks.append(f"{self.call(name, argument)}{self._wanted(operation)}")
+            self._checks.append(f"{self.call(name, number and FRESH)}{self._wanted(operation)}")
             self._mix.append(name)
-        if operation.steps:
-            calls = [f"let id = call {name}({'n' * request.is_unique})"]
-            for step in operation.steps:
-                calls.append(f"call {self._declare(step)}({'id, n' if step.is_unique else 'id'})")
-            is_unique = any(each.is_unique for each in (request, *operation.steps))
-            text = "\n".join([f"({'other n' * is_unique}) flow {{", *calls, "}"])
-            flow = self._named(f"{name}_and_use", text)
+        if steps := operation.unchecked_steps:
+            name = self.records[-1].create_for_change() if is_followed else name
+            calls = [f"let id = call {name}({number})"]
+            calls += (f"call {self._declare(e)}({'id, n' if e.is_unique else 'id'})" for e in steps)
+            is_unique = bool(number) or any(each.is_unique for each in steps)
+            flow = self._operations.flow(f"{request.name}_and_use", ["n"] * is_unique, calls)
             # More writes than a worker can process would look like lost ones.
-            is_slow = operation.completion and operation.completion.seconds > _THINK_SECONDS / 6
+            is_slow = done and done.seconds > _THINK_SECONDS / 6
             self._mix += [] if is_slow else [flow]
-            self._checks.append(self.call(flow, _FRESH * is_unique))
+            self._checks.append(self.call(flow, FRESH * is_unique))
 
-    def _declare(self, request: Request, returns: str = "") -> str:
-        return self._named(request.name, signature(request) + returns)
+    def _declare(self, request: Request) -> str:
+        return self._operations.declare(request.name, signature(request))
 
     def declares(self, request: Request) -> bool:
-        return request.name in self._declared
-
-    def _named(self, name: str, text: str) -> str:
-        while self._declared.setdefault(name, text) != text:
-            name += "_2"
-        return name
+        return request.name in self._operations.texts
 
     def _key_of(self, operation: Operation) -> str:
         if operation.key_template:
@@ -111,7 +106,7 @@ class ApiDeclarations:
         if operation.key_place is None:
             return ""
         body = "message" if operation.request.method == "GRPC" else "json"
-        return f" returns {body}{_selector(operation.key_place)}"
+        return f" returns {body}{selector(operation.key_place)}"
 
     def _wanted(self, operation: Operation) -> str:
         if self.entry.protocol == "grpc":
@@ -121,16 +116,11 @@ class ApiDeclarations:
         return f" has {least}code < {statuses.stop}{rows}"
 
     def call(self, name: str, arguments: str) -> str:
-        return f"call {self.client}.{name}({arguments}) on {self.group}"
+        return self._operations.call(name, arguments)
 
     def checks(self) -> list[str]:
         """Return the conditions that hold if every operation works, with writes before reads."""
         return self._checks
-
-    def durability(self) -> Iterator[str]:
-        for name, lookup in self._lookups:
-            writes = f"every acknowledged {self.client}.{name} of {self._writes}"
-            yield f"expect {writes} appears at least once in {lookup} within {self.bound}s"
 
     def set_up(self, patience: str) -> Iterator[str]:
         """Yield the steps that a fresh stack needs before the checks can hold."""
@@ -141,7 +131,7 @@ class ApiDeclarations:
 
     def account_lines(self, login: Login) -> Iterator[str]:
         """Yield the client that logs in."""
-        token = "" if login.token_place is None else f" returns json{_selector(login.token_place)}"
+        token = "" if login.token_place is None else f" returns json{selector(login.token_place)}"
         yield f"client {self.account} over http on port {self.entry.port} {{"
         yield from (f"  sign_up() {action(each)}" for each in (login.sign_up,) if each)
         yield f"  log_in() {action(login.request)}{token}"
@@ -166,10 +156,13 @@ class ApiDeclarations:
             yield from (*self.account_lines(self._login), "")
         yield f"# The operations come from {printable(entry.source)}."
         yield f"client {self.client} over {entry.protocol} on port {entry.port} {{"
-        yield from (name + text for name, text in self._declared.items())
+        yield from (name + text for name, text in self._operations.texts.items())
         if entry.protocol == "http":
             yield f"header Host {literal(entry.host)}"
-        if any(each.read_back and each.statuses.start >= 300 for each in entry.operations):
+        if any(
+            (each.read_back or each.listing) and each.statuses.start >= 300
+            for each in entry.operations
+        ):
             yield "ok on 301, 302"
         is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
         if self._login:
@@ -183,8 +176,12 @@ class ApiDeclarations:
             yield from self._workload(self._traffic, self._mix, 2, _THINK_SECONDS)
         if self._writes:
             yield "# The writes that must still be readable at the end of a scenario."
-            think = max(_THINK_SECONDS, 2 * self._work_seconds)
-            yield from self._workload(self._writes, [name for name, _ in self._lookups], 1, think)
+            think = 2 * max(_THINK_SECONDS, 2 * self._work_seconds)
+            clients = max(2, len(self._creations))
+            yield from self._workload(self._writes, self._creations, clients, think * clients / 2)
+        if self.changes:
+            yield "# A cache must not keep a record that is changed while the cache is cut off."
+            yield from self._workload(self.changes, self._changes, 3, 1)
 
     def _workload(
         self, name: str, operations: Sequence[str], clients: int, think: float
@@ -196,70 +193,3 @@ class ApiDeclarations:
         yield from (f"  client {self.client}", f"clients {clients}")
         yield f"think {100 * round(10 * think)}ms"
         yield from (f"mix {', '.join(mix)}", "}", "")
-
-
-def _signs(write: Operation, read: Request) -> Iterator[str]:
-    """Yield the conditions under which the response to a read shows a write."""
-    if write.marker:
-        body = "text(message)" if read.method == "GRPC" else "text"
-        yield f"{body} contains {literal(write.marker)}"
-    if done := write.completion:
-        wanted = "!= none" if done.value is None else f"== {literal(done.value)}"
-        yield f"(json{_selector(done.place)} or none) {wanted}"
-
-
-def _selector(place: Place) -> str:
-    return "".join(f".{e}" if _key(str(e)) == e else f"[{literal(e)}]" for e in place)
-
-
-def signature(request: Request) -> str:
-    """Return the declaration of an operation, after its name."""
-    # With the role `value` or `number`, a workload would pass one operation's `n` on to the others.
-    parameters = ["id"] * request.has(KEY) + ["other n"] * request.is_unique
-    return f"({', '.join(parameters)}) {action(request)}"
-
-
-def action(request: Request) -> str:
-    if request.method == "GRPC":
-        return f"grpc {request.path} {literal(request.json[0])}"
-    parts = [f"{request.method} {literal(request.path)}"]
-    parts += [f"header {literal(name)} {literal(text)}" for name, text in request.headers.items()]
-    parts += [f"json {literal(value)}" for value in request.json]
-    parts += [] if request.text is None else [f"body {literal(request.text)}"]
-    return " ".join(parts)
-
-
-def printable(text: str) -> str:
-    """Return a text that cannot end a comment."""
-    return "".join(each if each.isprintable() else "?" for each in text)
-
-
-def literal(value: Any) -> str:
-    """Return a JSON value in the syntax of plans."""
-    match value:
-        case None:
-            return "none"
-        case bool():
-            return str(value).lower()
-        case str() if value == INTEGER:
-            return "int(n)"
-        case str():
-            return '"' + "".join(map(_escaped, value)) + '"'
-        case Mapping():
-            fields = (f"{_key(name)}: {literal(each)}" for name, each in value.items())
-            return f"{{ {', '.join(fields)} }}" if value else "{}"
-        case list():
-            return f"[{', '.join(map(literal, value))}]"
-        case float() if "e" in repr(value):
-            return f"{value:.20f}".rstrip("0") + "0"
-    return str(value)
-
-
-def _key(name: str) -> str:
-    return name if re.fullmatch(r"[A-Za-z][A-Za-z0-9_]*", name) else literal(name)
-
-
-def _escaped(character: str) -> str:
-    if character in _ESCAPES or character.isprintable() or ord(character) > 0xFFFF:
-        return _ESCAPES.get(character, character)
-    return f"\\u{ord(character):04x}"

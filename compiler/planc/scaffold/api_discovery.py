@@ -14,7 +14,12 @@ from planc.analysis.schema_file_loader import load_document
 from planc.scaffold.openapi_requests import read_api, server_urls
 from planc.scaffold.request_templates import Request
 from planc.scaffold.stack_facts import Entry
-from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
+from planc_vocabulary.compose.ports import (
+    WELL_KNOWN_NAMES,
+    declared_ports,
+    image_name,
+    port_of_image,
+)
 from planc_vocabulary.compose.service_links import host_names
 from planc_vocabulary.compose.stack import Stack, StackService
 from planc_vocabulary.json_schema import BadSchema, Document
@@ -26,6 +31,11 @@ _MAX_DEPTH, _MAX_FILES, _MAX_BYTES, _MAX_DOCUMENTS = 12, 20_000, 8 * 2**20, 8
 _VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
 _LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
 _CHECKED_PATH = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::\d+)?(/[\w./-]*)", re.ASCII)
+_DATABASE = re.compile(
+    r"(?<![a-z])(db|database|postgres(ql)?|mysql|mariadb|mssql|mongo(db)?|redis|valkey|rabbitmq|kafka"
+    r"|zookeeper|(elastic|open|meili)search|clickhouse|cassandra|scylla|couchdb|neo4j|influxdb|minio"
+    r"|cockroach|qdrant)([_-]?(server|stack|\d+))?$"
+)
 
 
 @dataclass(frozen=True)
@@ -57,12 +67,14 @@ def discover_apis(
     return list(found.values())
 
 
-def served_files(root: Path, stack: Stack, services: Sequence[str]) -> dict[str, str]:
+def served_files(
+    root: Path, stack: Stack, services: Sequence[str], notes: list[str]
+) -> dict[str, str]:
     """Return the project's OpenAPI files, each with the service that may serve it, or ""."""
     candidates = [stack.services[name] for name in services]
     servers = {
         path: _server(root / path, server_urls(document.contents), stack, candidates)
-        for path, document in itertools.islice(_documents(root, []), _MAX_DOCUMENTS)
+        for path, document in itertools.islice(_documents(root, notes), _MAX_DOCUMENTS)
     }
     return {path: server[0] if server else "" for path, server in servers.items()}
 
@@ -87,6 +99,15 @@ def published_entries(stack: Stack, services: Sequence[str]) -> list[Entry]:
     return sorted(
         distinct.values(), key=lambda e: "build" not in stack.services[e.service].settings
     )
+
+
+def is_database(service: StackService) -> bool:
+    """Return whether a service is a store or a broker, whichever ports it also has for HTTP."""
+    ports = (port_of_image(service) or 0, *declared_ports(service))
+    if any(WELL_KNOWN_NAMES.get(each, "http") not in ("http", "https", "grpc") for each in ports):
+        return True
+    is_stock = "build" not in service.settings and _DATABASE.search(image_name(service))
+    return bool(is_stock or _DATABASE.fullmatch(service.name))
 
 
 def health_paths(service: StackService) -> list[str]:
@@ -135,6 +156,7 @@ def _server(
     file: Path, urls: Sequence[SplitResult], stack: Stack, services: Sequence[StackService]
 ) -> tuple[str, int, str] | None:
     """Return the service, its port and the prefix of all paths."""
+    services = [each for each in services if not is_database(each)]
     for url in urls:
         for service in services:
             for port in service.settings.get("ports", ()):

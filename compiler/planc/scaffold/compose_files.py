@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc.errors import UsageError
-from planc.scaffold.api_declarations import literal
+from planc.scaffold.plan_syntax import literal
 from planc_vocabulary.compose import is_compose_file
 from planc_vocabulary.compose.file_selection import (
     DEFAULT_FILES,

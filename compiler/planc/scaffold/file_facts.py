@@ -6,7 +6,13 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from planc.scaffold.api_discovery import ServedApi, discover_apis, health_paths, published_entries
+from planc.scaffold.api_discovery import (
+    ServedApi,
+    discover_apis,
+    health_paths,
+    is_database,
+    published_entries,
+)
 from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
 from planc.scaffold.request_templates import Request
 from planc.scaffold.stack_facts import (
@@ -72,6 +78,7 @@ def _documented(api: ServedApi) -> Entry:
 
 
 def _published(stack: Stack, services: Sequence[str]) -> Iterator[Entry]:
+    services = [each for each in services if not is_database(stack.services[each])]
     for entry in published_entries(stack, services):
         checked = health_paths(stack.services[entry.service])[:1]
         is_routed = bool(stack.proxies) and any(e.port == entry.port for e in stack.routes)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -12,9 +13,11 @@ from planc.errors import UsageError
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.runner.pytest_supervisor import RunObserver
+from planc.scaffold.api_discovery import is_database
 from planc.scaffold.compose_files import use_statement
+from planc.scaffold.exiting_services import doubts_about, is_tool
 from planc.scaffold.file_facts import declared_links, file_facts
-from planc.scaffold.stack_facts import long_running
+from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_observer import NotObserved, observe
 from planc.scaffold.stack_plan import StackPlan
 from planc.source import SourceFile
@@ -45,9 +48,9 @@ class StackProject:
     config: Config
     plan_path: str
     plan: StackPlan | None = None
-    use: str = ""
-    """The plan's `use` statement."""
-    left_out: list[str] = field(default_factory=list)
+    named: list[str] = field(default_factory=list)
+    """The Compose files of the plan's `use` statement."""
+    left_out: dict[str, str] = field(default_factory=dict)
     """A note for each service that the plan does not start."""
     files: dict[str, str] = field(default_factory=dict)
     """The new files by relative path. It is empty if the Compose file is invalid."""
@@ -56,6 +59,10 @@ class StackProject:
     """The files that the errors refer to."""
     compose_files: list[str] = field(default_factory=list)
     """The Compose files that were merged, by relative path."""
+
+    @property
+    def use(self) -> str:
+        return use_statement(self.named, list(self.left_out))
 
 
 def project_settings(root: Path, backend: str) -> tuple[Config, dict[str, str]]:
@@ -82,42 +89,84 @@ def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
     """
     config, files = project_settings(root, "docker")
     project = StackProject(config, f"{config.plans}/{_PLAN}")
-    named = [compose_file, *more]
+    project.named = named = [compose_file, *more]
     stack = load_stack(str(root), named, allowed=KINDS)
     project.compose_files = [relative_path(each, root) for each in stack.files]
-    left_out = {} if stack.errors else _left_out(root, stack)
-    project.use = use_statement(named, list(left_out))
-    if left_out:
-        routes, proxies = stack.routes, stack.proxies
-        selection = Selection(without=list(map(plan_name, left_out)))
-        stack = load_stack(str(root), named, selection, allowed=KINDS)
-        stack.routes, stack.proxies = routes, proxies
+    project.left_out = {} if stack.errors else _left_out(root, stack)
+    if project.left_out:
+        stack = _remainder(root, project, stack)
     if stack.errors:
         _compile(root, project, f'plan "The stack"\n{project.use}\n')
         if not project.errors:
             raise UsageError(f"{compose_file}: {stack.errors[0].message}", stack.errors[0].help)
     else:
-        project.left_out, project.files = list(left_out.values()), files
+        project.files = files
         _set_plan(root, project, StackPlan(stack, file_facts(root, stack)))
     return project
 
 
-def observe_project(root: Path, project: StackProject, observer: RunObserver) -> None:
-    """Start the stack, and replace the plan by one for what it does. Raises NotObserved."""
+def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
+    selection = Selection(without=list(map(plan_name, project.left_out)))
+    stack = load_stack(str(root), project.named, selection, allowed=KINDS)
+    stack.routes, stack.proxies = whole.routes, whole.proxies
+    return stack
+
+
+def _observe_without_tools(
+    root: Path, project: StackProject, observer: RunObserver
+) -> tuple[Stack, StackFacts]:
+    """Survey a stack, and leave out the services that nothing needs if their exit prevents that."""
     assert project.plan is not None
-    stack, guessed = project.plan.stack, project.plan.facts
-    facts = observe(root, project.config, project.use, stack, guessed.jobs, observer)
+    stack, jobs = project.plan.stack, project.plan.facts.jobs
+    doubts: list[str] = []
+    while True:
+        try:
+            facts = observe(root, project.config, project.use, stack, jobs, observer)
+        except NotObserved as error:
+            services = long_running(stack, jobs)
+            needed = {server for _, server in declared_links(stack, services)}
+            exits = {
+                name: status
+                for name, status in error.exits.items()
+                if name not in needed and (status == 0 or is_tool(stack.services[name]))
+            }
+            if not exits or all(e in exits or is_database(stack.services[e]) for e in services):
+                raise
+            for name, status in exits.items():
+                project.left_out[name] = (
+                    f"{name} is left out, because it exited with status {status}"
+                )
+                doubts += doubts_about(stack.services[name])
+            stack = _remainder(root, project, stack)
+        else:
+            facts.doubts += doubts
+            return stack, facts
+
+
+def observe_project(
+    root: Path, project: StackProject, observer: RunObserver, missing: Mapping[str, str]
+) -> None:
+    """Start the stack, and replace the plan by one for what it does. Raises NotObserved.
+
+    `missing` are the capabilities that the engine lacks, which also limit the plan from the files.
+    """
+    assert project.plan is not None
+    if missing:
+        guessed = replace(project.plan.facts, missing=dict(missing))
+        _set_plan(root, project, StackPlan(project.plan.stack, guessed))
+    observed = replace(project, left_out=dict(project.left_out))
+    stack, facts = _observe_without_tools(root, observed, observer)
+    facts.missing = dict(missing)
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}
         facts.notes.append(
             "no service connected to another, so the dependencies come from the files; "
             "a run is inconclusive unless an operation uses them"
         )
-    observed = replace(project)
     _set_plan(root, observed, StackPlan(stack, facts))
     if observed.errors:
         raise NotObserved(f"its plan does not compile: {next(iter(observed.errors)).message}")
-    project.plan, project.files = observed.plan, observed.files
+    project.plan, project.files, project.left_out = observed.plan, observed.files, observed.left_out
 
 
 def _set_plan(root: Path, project: StackProject, plan: StackPlan) -> None:

@@ -15,6 +15,8 @@ from typing import Any
 NUMBER, DIGITS, INTEGER, KEY = "\ue000", "\ue001", "\ue002", "\ue003"
 """The request's unique number: in a text, as twelve digits, and as a whole JSON value. `KEY` is the
 id of something that an earlier request has created."""
+TYPED_KEY = "\ue004"
+"""That id as a whole JSON value."""
 DIGITS_BASE = 100_000_000_000
 FIRST_NUMBER = 1_000_001
 """A number as long as any that a run of the plan sends."""
@@ -27,6 +29,8 @@ DISRUPTIVE = re.compile(
 
 _UUID = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-)[0-9a-f]{12}", re.IGNORECASE)
 _REFERENCE = re.compile(r".+(_id|_ID|Id|ID)s?")
+_EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations)")
+"""Fields in which a large number may keep a worker busy for days."""
 
 Place = tuple[str | int, ...]
 """The keys and indexes that lead to a part of a JSON value."""
@@ -84,6 +88,25 @@ class Request:
     def is_unique(self) -> bool:
         return self.has(NUMBER, DIGITS, INTEGER)
 
+    @property
+    def has_reference(self) -> bool:
+        """Whether the body names another record, which may not exist."""
+        return any(_REFERENCE.fullmatch(str(key)) for at, _ in leaves(self.json) for key in at)
+
+
+def is_unique(value: object) -> bool:
+    return isinstance(value, str) and any(mark in value for mark in (NUMBER, DIGITS, INTEGER))
+
+
+def part_at(value: Any, place: Place) -> Any:
+    """Return a part of a JSON value, or None if it is missing."""
+    try:
+        for key in place:
+            value = value[key]
+    except (LookupError, TypeError):
+        return None
+    return value
+
 
 def leaves(value: Any, place: Place = ()) -> Iterator[tuple[Place, Any]]:
     """Yield the scalars of a JSON value."""
@@ -102,6 +125,8 @@ def filled(template: Any, number: int, key: object = "") -> Any:
             return [filled(item, number, key) for item in template]
         case str() if template == INTEGER:
             return number
+        case str() if template == TYPED_KEY:
+            return key
         case str():
             text = template.replace(DIGITS, str(DIGITS_BASE + number))
             return text.replace(NUMBER, str(number)).replace(KEY, str(key))
@@ -131,7 +156,8 @@ def varied_bodies(example: Any, accepts: Callable[[Any], bool] = lambda _: True)
         template = example
         for place, value in leaves(example):
             name = next((each for each in reversed(place) if isinstance(each, str)), "")
-            if chooses(name, value) and (mark := varied(value)):
+            is_effort = type(value) is int and _EFFORT.fullmatch(name)
+            if chooses(name, value) and not is_effort and (mark := varied(value)):
                 changed = _replaced(template, place, mark)
                 if all(accepts(filled(changed, number)) for number in (1, FIRST_NUMBER)):
                     template = changed

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+import shutil
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path, PurePath
 
@@ -15,13 +16,14 @@ from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_s
 from planc.runner.report_dir import scratch_dir
 from planc.runner.request import RunRequest
 from planc.scaffold import survey_exchange
-from planc.scaffold.api_declarations import literal
-from planc.scaffold.api_discovery import health_paths, published_entries, served_files
+from planc.scaffold.api_discovery import health_paths, is_database, published_entries, served_files
+from planc.scaffold.exiting_services import doubts_about
+from planc.scaffold.plan_syntax import literal
 from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_plan import StackNames
 from planc.scaffold.survey.stack_survey import SurveyOrder, conclude, survey
-from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES, port_of_image
-from planc_vocabulary.compose.stack import Stack, StackService
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.compose.stack import Stack, StackService, plan_name
 from planc_vocabulary.system_calls.paths import relative_path
 
 _TIMEOUT = "30min"
@@ -29,14 +31,23 @@ _TIMEOUT = "30min"
 
 
 class NotObserved(Exception):
-    """The stack did not start, or the survey did not finish. The argument is the reason."""
+    """The stack did not start, or the survey did not finish."""
+
+    def __init__(self, reason: str, exits: Mapping[str, int | None] | None = None) -> None:
+        super().__init__(reason)
+        self.exits = exits or {}
+        """The last exit status of each service that exited by itself."""
 
 
 def observe(
     root: Path, config: Config, use: str, stack: Stack, jobs: Sequence[str], observer: RunObserver
 ) -> StackFacts:
     """Start a stack, survey it and remove it. Raises NotObserved or KeyboardInterrupt."""
-    order = _order(root, stack, jobs)
+    notes: list[str] = []
+    order = _order(root, stack, jobs, notes)
+    # The message of a failure names logs, which must outlast this command.
+    reports = root / ".planc" / "survey"
+    shutil.rmtree(reports, ignore_errors=True)
     # The scratch folder is inside the project, because a module finds the project from its path.
     with scratch_dir(root / ".planc", "init-") as scratch:
         exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
@@ -51,7 +62,7 @@ def observe(
         request = RunRequest(
             root=root,
             modules=[module],
-            reports=Path(scratch, "reports"),
+            reports=reports,
             backend="docker",
             render_reports=False,
             isolated=True,
@@ -66,11 +77,25 @@ def observe(
         facts = survey_exchange.loads(exchange.read_bytes())
     if not isinstance(facts, StackFacts):
         reasons = [each.because for each in result.outcomes] or [result.progress.error]
-        raise NotObserved(reasons[0] or "pytest could not run")
+        summaries = [reports / each.folder / "summary.json" for each in result.outcomes]
+        exits = dict(pair for each in summaries if each.is_file() for pair in _exits(each, order))
+        raise NotObserved(reasons[0] or "pytest could not run", exits)
+    shutil.rmtree(reports, ignore_errors=True)
+    facts.notes += notes
+    facts.doubts += (each for name in facts.jobs for each in doubts_about(stack.services[name]))
     facts.jobs = [*jobs, *facts.jobs]
     if not order.may_write:
         facts.notes.append("no write was tried, because the stack uses an external volume")
     return facts
+
+
+def _exits(file: Path, order: SurveyOrder) -> Iterator[tuple[str, int | None]]:
+    summary = ScenarioSummary.model_validate_json(file.read_bytes())
+    services = {each.name: each.service.rpartition(".")[2] for each in summary.nodes}
+    for name in order.services:
+        yield from (
+            (name, e.status) for e in summary.exits if services.get(e.node) == plan_name(name)
+        )
 
 
 def _plan(
@@ -91,7 +116,7 @@ def _plan(
     yield "}"
 
 
-def _order(root: Path, stack: Stack, jobs: Sequence[str]) -> SurveyOrder:
+def _order(root: Path, stack: Stack, jobs: Sequence[str], notes: list[str]) -> SurveyOrder:
     services = [stack.services[name] for name in long_running(stack, jobs)]
     services.sort(key=lambda each: stack.network_owner(each.name) != each.name)
     names = [each.name for each in services]
@@ -99,7 +124,7 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str]) -> SurveyOrder:
     own = [
         each.name
         for each in services
-        if "build" in each.settings or (folders[each.name] and not _is_database(each))
+        if "build" in each.settings or (folders[each.name] and not is_database(each))
     ]
     volumes = stack.resources.get("volumes", {}).values()
     return SurveyOrder(
@@ -109,13 +134,9 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str]) -> SurveyOrder:
         own or names,
         [path for each in folders.values() for path in each] or [root],
         {each.name: health_paths(each) for each in services},
-        served_files(root, stack, names),
+        served_files(root, stack, names, notes),
         may_write=not any(each and each.get("external") for each in volumes),
     )
-
-
-def _is_database(service: StackService) -> bool:
-    return WELL_KNOWN_NAMES.get(port_of_image(service) or 0, "http") != "http"
 
 
 def _source_folders(root: Path, service: StackService) -> Iterator[Path]:

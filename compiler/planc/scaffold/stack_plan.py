@@ -4,23 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from planc.format import format_source
-from planc.scaffold.api_declarations import ApiDeclarations, printable
+from planc.scaffold.api_declarations import ApiDeclarations
+from planc.scaffold.plan_syntax import literal, printable
 from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.scaffold.verdict_gaps import verdict_gaps
 from planc.vocabulary import incidents
+from planc.vocabulary.faults import FAULTS
 from planc.vocabulary.incidents import Blow, duration_text
 from planc_vocabulary.compose.stack import Stack, plan_name
 
 MAX_TARGETS, MAX_OUTAGES = 10, 4
 """The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
-_MIN_OUTAGE, _MAX_OUTAGE = incidents.START_ALONE.blows[0].length // 1000, 20
+_MIN_OUTAGE, _MAX_OUTAGE = 3, 20
+_LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1000, 100
+"""The milliseconds of load before a fault, and after it."""
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 20
 _KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
 """A service with such a name can be a target only after an alias."""
-_PARAMETERS = {"id", "n", "result"}
+_PARAMETERS = {"id", "m", "n", "result", "found", "shown", "copies", "left"}
 """A service with such a name would hide a variable of the generated lookups."""
 
 
@@ -60,6 +66,14 @@ class StackPlan:
         # Only traffic or an open connection gives a fault of the network something to break.
         self._busy = servers & facts.reached
         self.cut = [each for each in self.restarted if each in self._busy | facts.lasting]
+        # Without traffic, the isolation before the reset would have no effect.
+        isolation, reset = incidents.RESET.blows
+        held = self._possible([replace(isolation, length=reset.at + 300)] if self._busy else [])
+        self._reset = [*held, reset] if self._possible([reset]) else []
+        self.cut = [e for e in self.cut if self._reset and (held or e in facts.lasting)]
+        self.slow = self._possible(incidents.SLOW.blows)
+        after = sum(each.length for each in self.slow)
+        self.stall = self._possible([replace(each, at=after) for each in incidents.STALL.blows])
         self.delayed = [each for each in self.restarted if each in self._busy][:MAX_OUTAGES]
         self.outages = {
             server: [client for client, other in facts.links if other == server]
@@ -84,13 +98,25 @@ class StackPlan:
             and facts.is_observed
         ]
         self._names = names = StackNames(stack)
+        self.gaps = verdict_gaps(facts)
+        self._lead = _LEAD_WITH_LOGIN if any(each.login for each in facts.entries) else _LEAD
+        has_timeline = self.cut or (self.delayed and (self.slow or self.stall))
+        lead = self._lead if has_timeline else None
         self.apis = [
-            ApiDeclarations(e, names.group(e.service), names.unique) for e in facts.entries
+            ApiDeclarations(e, names.group(e.service), names.unique, lead) for e in facts.entries
         ]
         self.apis = [each for each in self.apis if each.workloads]
         self._load = ", ".join(name for each in self.apis for name in each.workloads)
         self._patience, self._recovery = names.unique("patience"), names.unique("recovery")
         self._variable = names.unique("target")
+
+    def _possible(self, blows: Iterable[Blow]) -> list[Blow]:
+        """Return the blows that the engine can inject, each with only the kinds that it can."""
+        found = []
+        for blow in blows:
+            kinds = tuple(e for e in blow.kinds if FAULTS[e].capability not in self.facts.missing)
+            found += [replace(blow, kinds=kinds)] if kinds else []
+        return found
 
     def _has_volume(self, service: str) -> bool:
         mounts = self.stack.services[service].settings.get("volumes", ())
@@ -104,7 +130,7 @@ class StackPlan:
         names, patience = self._names, self._patience
         yield from ('plan "The stack recovers from faults"', "", names.aliased(use), "")
         for name in self.facts.jobs:
-            yield f"# {printable(name)} seems to be meant to exit."
+            yield f"# Delete this if {printable(name)} is not meant to exit."
             yield from (f"extend {names.group(name)} {{", "job", "}", "")
         for each in self.apis:
             yield from each.lines()
@@ -118,86 +144,88 @@ class StackPlan:
         yield "# Whatever works before a fault must work after it. `ready` runs the healthcheck."
         yield f"fault {self._recovery} {{"
         yield from (f"wait until {each} within {patience}" for each in conditions)
-        yield from ("}", "", 'scenario "the stack comes up" {', "only on docker", "")
-        yield from (*self._beginning(), self._under_load(2))
-        yield from (f"eventually within {patience} {each}" for each in conditions)
-        yield from (*self._final_checks(), "}", "")
-        yield from self._fault_scenarios()
+        yield from ("}", "")
+        yield from self._scenario()
 
-    def _fault_scenarios(self) -> Iterator[str]:
-        target = self._variable
-        restart = self._outage(target, incidents.RESTART.blows[0])
-        yield from self._loop("each service is restarted", self.restarted, restart)
-        # Without traffic, the isolation before the reset would have no effect.
-        cut = self._timeline(target, incidents.RESET.blows[0 if self._busy else 1 :])
-        yield from self._loop("the connections to each dependency are cut", self.cut, [cut])
-        delays = []
-        for incident in (incidents.STALL, incidents.SLOW):
-            delays += [self._timeline(target, incident.blows), f"{self._recovery}()"]
-        delays += self._outage(target, incidents.LONG_OUTAGE.blows[0])
-        yield from self._loop(
-            "each dependency stalls, is slow and stays away", self.delayed, delays
+    def _scenario(self) -> Iterator[str]:
+        """Yield one scenario with all faults, because each start and each final check is slow."""
+        entries, records = self.facts.entries, [e for each in self.apis for e in each.records]
+        count = f"{sum(len(e.exercised) for e in entries)} of {sum(e.known for e in entries)}"
+        yield f'scenario "{count} known operations work after faults" {{'
+        yield "only on docker"
+        faults = sum(
+            map(len, (self.restarted, self.replaced, self.cut, 2 * self.delayed, self.outages))
         )
-        steps = []
-        for server, clients in self.outages.items():
-            group, seconds = self._names.group(server), self._outage_seconds(clients)
-            steps += ["", f"stop {group}", f"restart {self._names.groups(clients)}"]
-            steps += [self._under_load(seconds), f"start {group}", f"{self._recovery}()"]
-        title = "services start while their dependency is down"
-        yield from self._scenario(title, [self._under_load(1), *steps], len(self.outages))
-        replace = [
-            self._under_load(1),
-            "# A changed variable gives it a new container, which keeps only its volumes.",
-            f'upgrade {target} with env PLANC_REPLACED = "1"',
-        ]
-        yield from self._loop("containers are replaced", self.replaced, replace)
-
-    def _under_load(self, seconds: int) -> str:
-        return f"run {self._load} for {seconds}s" if self._load else f"wait {seconds}s"
-
-    def _outage(self, target: str, blow: Blow) -> list[str]:
-        """A service may need its whole grace period to stop, so no block limits the outage."""
-        away = self._under_load(math.ceil(blow.length / 1000))
-        return [self._under_load(1), f"stop {target}", away, f"start {target}"]
-
-    def _timeline(self, target: str, blows: Sequence[Blow]) -> str:
-        """Return a block with some faults, and a second of load on either side of them."""
-        head = f"run {self._load} for" if self._load else "over"
-        length = duration_text(max(each.at + each.length for each in blows) + 2000)
-        faults = (f"at {duration_text(e.at + 1000)} {e.statement(target)}" for e in blows)
-        return "\n".join([f"{head} {length} {{", *faults, "}"])
-
-    def _loop(self, title: str, services: Sequence[str], body: Sequence[str]) -> Iterator[str]:
-        head = f"for {self._variable} in [{self._names.groups(services)}] {{"
-        return self._scenario(title, [head, *body, f"{self._recovery}()", "}"], len(services))
-
-    def _scenario(self, title: str, body: Sequence[str], faults: int) -> Iterator[str]:
-        if not faults:
-            return
-        yield from (f'scenario "the stack recovers after {title}" {{', "only on docker")
         patience = self._patience_seconds()
         timeout = 2 * patience + (_SECONDS_PER_FAULT + patience // 2) * faults
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
-        yield from ("", *self._beginning(), *body, *self._final_checks(), "}", "")
+        yield from ("", "# The stack works without a fault.")
+        yield from (line for each in self.apis for line in each.set_up(self._patience))
+        yield f"{self._recovery}()"
+        yield from (f"wait until {e} within {self._patience}" for r in records for e in r.initial)
+        yield from self._faults()
+        if final := [line for each in records for line in each.final]:
+            yield from ("", "# Nothing that was acknowledged is lost, repeated or undone.")
+            yield from ("together {", *final, "}") if final[1:] else final
+        # Many stacks fail this, which must not hide the result of the checks above.
+        for server, clients in self.outages.items():
+            group, seconds = self._names.group(server), self._outage_seconds(clients)
+            yield from ("", f"# Services start while {group} is down.", f"stop {group}")
+            yield from (f"restart {self._names.groups(clients)}", self._under_load(1000 * seconds))
+            yield from (f"start {group}", f"{self._recovery}()")
+        if self.gaps:
+            yield from ("", "# `planc init` did not see the following, so a run is inconclusive.")
+            yield "# Fix the stack and generate the plan again, or delete a line to accept its gap."
+            yield from (f"expect reached {literal(printable(each))}" for each in self.gaps)
+        yield "}"
 
-    def _beginning(self) -> list[str]:
-        steps = [line for each in self.apis for line in each.set_up(self._patience)]
-        return [*steps, f"{self._recovery}()"]
+    def _faults(self) -> Iterator[str]:
+        target, lead = self._variable, self._under_load(self._lead)
+        # The long outage restarts the others.
+        others = [each for each in self.restarted if each not in self.delayed]
+        restart = [lead, *self._outage(incidents.RESTART.blows[0])]
+        yield from self._loop("Services are restarted.", others, restart)
+        cut = self._timeline(self._reset, self._lead)
+        yield from self._loop("The connections to each dependency are cut.", self.cut, cut)
+        delays = self._timeline([*self.slow, *self.stall], 0 if self._lead == _LEAD else self._lead)
+        delays += [f"{self._recovery}()"] if delays else []
+        delays += self._outage(incidents.LONG_OUTAGE.blows[0])
+        yield from self._loop(
+            "Each dependency is slow, stalls and stays away.", self.delayed, delays
+        )
+        yield from self._loop(
+            "A changed variable gives a service a new container, which keeps only its volumes.",
+            self.replaced,
+            [lead, f'upgrade {target} with env PLANC_REPLACED = "1" all at once'],
+        )
 
-    def _final_checks(self) -> list[str]:
-        # The runtime counts a redirect or a conflict as a success, and cannot judge no load at all.
-        entries = [each.entry for each in self.apis]
-        statuses = [status for each in entries for _, status in each.rejected]
-        is_served = any(0 < status < 400 or status in (409, 412) for status in statuses)
-        if not any(each.operations for each in entries) and (is_served or not entries):
-            comment = "# Keeps the run inconclusive. Delete it once a request succeeds."
-            return [comment, 'expect reached "a successful request"']
-        return [line for each in self.apis for line in each.durability()]
+    def _under_load(self, milliseconds: int) -> str:
+        length = duration_text(milliseconds)
+        return f"run {self._load} for {length}" if self._load else f"wait {length}"
+
+    def _outage(self, blow: Blow) -> list[str]:
+        """A service may need its whole grace period to stop, so no block limits the outage."""
+        away = self._under_load(max(blow.length, self._lead))
+        return [f"stop {self._variable}", away, f"start {self._variable}"]
+
+    def _timeline(self, blows: Sequence[Blow], lead: int) -> list[str]:
+        """Return a block that ends with its last fault."""
+        if not blows:
+            return []
+        load = ", ".join([self._load, *(each.changes for each in self.apis if each.changes)])
+        length = duration_text(lead + max(each.at + each.length for each in blows) + _TAIL)
+        faults = (f"at {duration_text(lead + e.at)} {e.statement(self._variable)}" for e in blows)
+        return [f"run {load} for {length} {{" if load else f"over {length} {{", *faults, "}"]
+
+    def _loop(self, comment: str, services: Sequence[str], body: Sequence[str]) -> Iterator[str]:
+        if services:
+            head = f"for {self._variable} in [{self._names.groups(services)}] {{"
+            yield from ("", f"# {comment}", head, *body, f"{self._recovery}()", "}")
 
     def _outage_seconds(self, clients: Sequence[str]) -> int:
         """Return a time in which restarted services get far enough to need their dependency."""
-        longest = max(self.facts.start_seconds.get(each, 0) for each in clients)
+        longest = max(self.facts.start_work.get(each, 0) for each in clients)
         return min(max(_MIN_OUTAGE, math.ceil(longest)), _MAX_OUTAGE)
 
     def _patience_seconds(self) -> int:

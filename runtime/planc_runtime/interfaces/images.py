@@ -25,6 +25,8 @@ class ProjectRun:
     outputs: tuple[Path, ...] = ()
     """The directories that planc writes, which are left out of build contexts and copies."""
     progress: ImageProgress | None = None
+    is_own: Callable[[Path], bool] = lambda _: False
+    """Whether a path matters only to planc, so that its change is no reason to build an image."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -160,7 +160,7 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
     failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
     if not project.errors and not failure:
-        failure = _observe(root, project, place)
+        failure = _observe(root, project, place, given)
     files = {name: text.encode() for name, text in project.files.items()}
     _write(folder, files, if_exists)
     if project.errors or project.plan is None:
@@ -171,7 +171,7 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     origin = "" if given.file else origin_of_files(folder)
     print(f"read {', '.join(project.compose_files)}{origin} (services: {len(plan.services)})")
     print(*summary_lines(plan), sep="\n")
-    for note in (*project.left_out, *plan.facts.notes, *plan_notes(plan)):
+    for note in (*project.left_out.values(), *plan.facts.notes, *plan_notes(plan)):
         print(f"note: {note}")
     _advise_on_gitignore(folder, project.config.reports)
     if failure:
@@ -193,16 +193,20 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     return CLEAN
 
 
-def _observe(root: Path, project: StackProject, place: engine_options.Place) -> str:
+def _observe(
+    root: Path, project: StackProject, place: engine_options.Place, given: Namespace
+) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
     from planc.cli.output.progress import NoticeDisplay
+    from planc.project.host_capabilities import missing_on_engine
     from planc.scaffold.project_files import observe_project
     from planc.scaffold.stack_observer import NotObserved
 
     print("starting the stack in a test network, with fresh volumes, to observe it", flush=True)
+    missing = missing_on_engine(given.allow_remote_engine)
     try:
         with place.sessions(root, project.config):
-            observe_project(root, project, NoticeDisplay())
+            observe_project(root, project, NoticeDisplay(), missing)
     except UsageError as error:
         return f"that ended with an error: {error.message}\n    help: {error.help}"
     except NotObserved as error:

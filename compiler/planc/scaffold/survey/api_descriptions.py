@@ -57,7 +57,9 @@ def _parsed(text: str) -> Any:
         return None
 
 
-def api_through(probe: PathProbe, document: Document, prefixes: Sequence[str]) -> tuple[Api, bool]:
+def api_through(
+    probe: PathProbe, document: Document, prefixes: Sequence[str], *, may_write: bool = False
+) -> tuple[Api, bool]:
     """Return a description's requests below the prefix at which a server answers most of them.
 
     Also return whether it answers any. A proxy often adds a prefix that the description lacks.
@@ -69,6 +71,10 @@ def api_through(probe: PathProbe, document: Document, prefixes: Sequence[str]) -
     harmless = [e for e in api.requests if e.is_harmless and e.path != "/" and not e.is_removal]
     sample = sorted(harmless, key=lambda e: (e.guesses_key, not e.is_read))[:_SAMPLE]
     scores = {prefix: sum(probe.exists(prefix + e.path) for e in sample) for prefix in tried}
+    if may_write and not any(scores.values()):
+        # Many servers answer a GET of a path that takes only writes with 404.
+        writes = [each for each in sample if not each.is_read][:2]
+        scores = {prefix: sum(probe.accepts(below(prefix, e)) for e in writes) for prefix in tried}
     best = max(tried, key=scores.__getitem__)
     api.requests = [below(best, each) for each in api.requests]
     return api, scores[best] > 0

@@ -24,6 +24,8 @@ _UNFINISHED = re.compile(
     r"(?i)\w*(ing|queued?|progress)|new|created|received|accepted|submitted|started|scheduled|active"
     r"|placed|open|retry|delayed|fail\w*|error"
 )
+_WAITING = re.compile(r"(?i)pending|(en)?queued|processing|waiting|running|started|in.progress")
+_FIRST_SAMPLE = 3
 _POLL_SECONDS, _SAMPLE_SECONDS, _MAX_SAMPLE = 0.1, 4.0, 30
 _STABLE_SECONDS = 2.0
 
@@ -32,34 +34,61 @@ Create = Callable[[], tuple[Any, Callable[[], Any]]]
 
 
 def find_completion(create: Create, sent: Any, patience: float) -> Completion | None:
-    """Return the state that every new record reaches and keeps. `sent` is the request's body."""
+    """Return the state that finished records reach and keep. `sent` is the request's body."""
     began = time.monotonic()
     response, read = create()
+    # A field that the write itself sets says nothing about a worker.
     own = {place[-1] for place, _ in leaves(sent) if place}
-    first = (current := _progress(read())) | _progress(response)
-    if all(place[-1] in own for place in first):
+    own |= {place[-1] for place, _ in _finished({}, _progress(response))}
+
+    def progress(record: Any) -> dict[Place, Any]:
+        return {place: each for place, each in _progress(record).items() if place[-1] not in own}
+
+    if not (first := (earliest := progress(read())) | progress(response)):
         return None
-    while not (states := [e for e in _finished(first, current) if e[0][-1] not in own]):
-        if time.monotonic() > began + patience:
-            return None
+    at_once = list(_finished({}, first))
+    is_open = any(each is False or _WAITING.fullmatch(str(each)) for each in first.values())
+    patience = patience if is_open or not at_once else 0
+    # The stack may lose the first job.
+    reads = [read, *(create()[1] for _ in range(_FIRST_SAMPLE - 1))]
+    while True:
+        states = [(e, each) for each in reads for e in _finished(first, progress(each()))]
+        moved = [each for each in states if each[0] not in at_once]
+        if moved or time.monotonic() > began + patience:
+            break
         time.sleep(_POLL_SECONDS)
-        current = _progress(read())
-    (place, value), latency = states[0], time.monotonic() - began
+    if not states or (is_open and not moved):
+        return None
+    ((place, value), read), latency = (moved or states)[0], time.monotonic() - began
 
     def is_finished(record: Any) -> bool:
         found = _progress(record).get(place)
         return found is not None and value in (None, found)
 
     # Several records show how fast the worker is, and whether they all end in the same state.
-    count, began = min(max(2, int(_SAMPLE_SECONDS / latency)), _MAX_SAMPLE), time.monotonic()
-    for each in [create()[1] for _ in range(count)]:
-        while not is_finished(each()):
-            if time.monotonic() > began + _SAMPLE_SECONDS + patience:
-                return None
-            time.sleep(_POLL_SECONDS)
-    seconds = (time.monotonic() - began) / count
+    count = min(max(2, int(_SAMPLE_SECONDS / latency)), _MAX_SAMPLE)
+    last = began = time.monotonic()
+    left = [create()[1] for _ in range(count)]
+    was_pending = bool(moved) or not is_finished(left[-1]())
+    while left and time.monotonic() < began + _SAMPLE_SECONDS + patience:
+        before, left = len(left), [each for each in left if not is_finished(each())]
+        last = time.monotonic() if len(left) < before else last
+        time.sleep(_POLL_SECONDS * bool(left))
+    # A record that still waits is a lost job, for which the check must stay.
+    waiting = (None, False, first.get(place), earliest.get(place))
+    ends = [progress(each()).get(place) for each in left]
+    if any(e not in (*waiting, value) and not _WAITING.fullmatch(str(e)) for e in ends):
+        return None
+    seconds = (last - began) / (count - len(left)) if len(left) < count else latency
     time.sleep(_STABLE_SECONDS)
-    return Completion(place, value, seconds) if is_finished(read()) else None
+    return Completion(place, value, seconds, was_pending) if is_finished(read()) else None
+
+
+def is_pending(record: Any, sent: Any) -> bool:
+    """Return whether a field that the request did not set says that a record awaits work."""
+    own = {place[-1] for place, _ in leaves(sent) if place}
+    fields = (value for place, value in _progress(record).items() if place[-1] not in own)
+    return any(each is False or _WAITING.fullmatch(str(each)) for each in fields)
 
 
 def _progress(record: Any) -> dict[Place, Any]:

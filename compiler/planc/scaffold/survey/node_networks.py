@@ -100,6 +100,10 @@ class NodeNetworks:
                 found[node.service] = seconds_since_boot() - started
         return found
 
+    def cpu_seconds(self) -> dict[str, float]:
+        """Return the CPU time that the busiest process of each service has used."""
+        return {each.service: _cpu_seconds(each.pid) for each in self._nodes if each.pid}
+
     def _sockets(self, node: RunningNode) -> Iterator[_Socket]:
         for line in (*self._lines(node, "tcp")[1:], *self._lines(node, "tcp6")[1:]):
             _, local, peer, state, *_ = line.split()
@@ -111,6 +115,16 @@ class NodeNetworks:
         with open(descriptor, closefd=False) as file:
             file.seek(0)
             return file.readlines()
+
+
+def _cpu_seconds(pid: int) -> float:
+    found = [0.0]
+    with contextlib.suppress(OSError):
+        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        found.append(sum(map(int, ticks)) / TICKS_PER_SECOND)
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        found += (_cpu_seconds(int(each)) for each in children)
+    return max(found)
 
 
 def _endpoint(text: str) -> tuple[str, int]:

@@ -58,6 +58,12 @@ class PathProbe:
         unknown = f"{path.partition('?')[0].rstrip('/').rpartition('/')[0]}/{_UNKNOWN}"
         return path == "/" or _shape(response, path) != _shape(self.get(unknown), unknown)
 
+    def accepts(self, write: Request) -> bool:
+        """Send a write, and return whether the server has a route for it."""
+        status = self.sender.send(write).status
+        unknown = replace(write, path=f"/{_UNKNOWN}")
+        return status not in (0, *NO_ROUTE) and status != self.sender.send(unknown).status
+
 
 def _shape(response: Response, path: str) -> tuple[int, str]:
     """Return a response without what varies: an echo of the path, counters, times and ids."""
@@ -132,8 +138,9 @@ def usual_steps(create: Request) -> Iterator[Candidate]:
     path = f"{create.path.rstrip('/')}/{KEY}{'/' * create.path[1:].endswith('/')}"
     yield Candidate([_request("GET", path)], is_documented=False)
     body = replace(create, path=path, route=path)
-    update = replace(body, method="PUT", name=_request("PUT", path).name)
-    yield Candidate([update], is_documented=False)
+    for method in ("PUT", "PATCH"):
+        update = replace(body, method=method, name=_request(method, path).name)
+        yield Candidate([update], is_documented=False)
     yield Candidate([_request("DELETE", path)], is_documented=False)
 
 

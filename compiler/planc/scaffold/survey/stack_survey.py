@@ -91,6 +91,7 @@ class StackSurvey:
         self._networks = networks
         self._hints = read_source_hints(order.sources)
         self._facts = StackFacts(is_observed=True, published={e.service for e in order.entries})
+        self._unused = dict.fromkeys(order.documents)
         self._served: dict[tuple[str, int], tuple[str, Document] | None] = {}
 
     def facts(self) -> StackFacts:
@@ -98,6 +99,7 @@ class StackSurvey:
         networks.sample()
         entries = list(self._responding(self._order.entries, _STARTS_WITHIN))
         facts.start_seconds = networks.ages()
+        facts.start_work = networks.cpu_seconds()
         for entry in entries[:_MAX_SURVEYED]:
             self._explore(entry)
         if not any(each.operations or each.rejected for each in entries):
@@ -113,6 +115,9 @@ class StackSurvey:
             names = ", ".join(f"{plan_name(each.service)}:{each.port}" for each in skipped)
             facts.notes.append(f"to keep the plan short, no request goes to {names}")
         del facts.entries[MAX_ENTRIES:]
+        facts.notes += (
+            f"{e} is not used, because no entry point has its paths" for e in self._unused
+        )
         earlier = networks.sample()
         for _ in range(10):
             time.sleep(_QUIET_SECONDS / 10)
@@ -134,7 +139,9 @@ class StackSurvey:
             self._networks.sample()
         for wanted in entries:
             for port in self._open_ports(wanted):
-                entry = replace(wanted, port=port, operations=[], rejected=[], omitted=[])
+                entry = replace(
+                    wanted, port=port, operations=[], rejected=[], omitted=[], doubts=[]
+                )
                 while (status := self._sender(entry).get(f"{entry.prefix}/").status) in _STARTING:
                     if time.monotonic() > deadline:
                         break
@@ -239,6 +246,7 @@ class StackSurvey:
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
         prefixes = [entry.prefix, *self._hints.prefixes]
+        may_write = self._may_write(entry)
         if served := served_description(probe, entry.prefix):
             path, document = served
             folder = path.rpartition("/")[0]
@@ -252,13 +260,14 @@ class StackSurvey:
                     self._served[service, port] = served_description(inner)
                 if found := self._served[service, port]:
                     names = [f"/{service}", f"/api/{service}", *prefixes]
-                    api, is_answered = api_through(probe, found[1], names)
+                    api, is_answered = api_through(probe, found[1], names, may_write=may_write)
                     if is_answered:
                         yield f"the description of {plan_name(service)}", api
         for path, service in self._order.documents.items():
             document = load_document(self._order.root, path, set())
-            api, is_answered = api_through(probe, document, prefixes)
+            api, is_answered = api_through(probe, document, prefixes, may_write=may_write)
             if is_answered or service == entry.service:
+                self._unused.pop(path, None)
                 yield path, api
 
 

@@ -20,8 +20,13 @@ async def prepare_images(
 ) -> None:
     """Build and pull what some launches need, by the name of their node's host."""
     if isinstance(world, PreparesContainers):
+        from planc_runtime.engine.startup.own_files import OwnFiles
+
         state = config.root / _STATE / "images"
-        run = ProjectRun(config.options.run_id, state, _outputs(config), progress_reporter(config))
+        is_own = OwnFiles(config.root.resolve()).includes
+        run = ProjectRun(
+            config.options.run_id, state, _outputs(config), progress_reporter(config), is_own
+        )
         await world.prepare_containers(launches, run)
 
 

@@ -14,7 +14,7 @@ import tempfile
 import time
 import uuid
 from collections import deque
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import IO
@@ -27,6 +27,7 @@ from planc_runtime.backends.docker.images.image import canonical, inspect
 from planc_runtime.backends.docker.images.job import Job
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Build
+from planc_runtime.interfaces.images import ProjectRun
 from planc_vocabulary.build_context import IgnoreRules, PatternError
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -62,7 +63,7 @@ class ImageBuilder:
         service: str,
         build: Build,
         platform: str | None,
-        outputs: Collection[Path],
+        run: ProjectRun,
         job: Job,
     ) -> None:
         self._engine = engine
@@ -74,7 +75,7 @@ class ImageBuilder:
         self._repository = f"{NAMESPACE}/{slug}-{identity}"
         with self._reading():
             is_local = os.path.isabs(build.context)
-            self._context = self._read_context(outputs) if is_local else None
+            self._context = self._read_context(run) if is_local else None
 
     def base_images(self) -> list[str]:
         """Return the images and the `service:` contexts that the build reads."""
@@ -155,7 +156,7 @@ class ImageBuilder:
             or any("$" in reference.name for reference in self._references())
         )
 
-    def _read_context(self, outputs: Collection[Path]) -> ContextArchive:
+    def _read_context(self, run: ProjectRun) -> ContextArchive:
         folder, text, file = (
             Path(self._build.context).resolve(),
             self._build.dockerfile_inline,
@@ -176,7 +177,7 @@ class ImageBuilder:
                 )
             text = file.read_bytes().decode("utf-8-sig", "surrogateescape")
         rules = IgnoreRules.of(folder, file)
-        return ContextArchive(folder, file, text, rules, outputs, self._job.check)
+        return ContextArchive(folder, file, text, rules, run.outputs, self._job.check, run.is_own)
 
     @contextlib.contextmanager
     def _reading(self) -> Iterator[None]:

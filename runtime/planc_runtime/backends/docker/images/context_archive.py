@@ -1,4 +1,4 @@
-"""Writer of a build context as a tar archive, and the digest of exactly what that archive holds."""
+"""Writer of a build context as a tar archive, and the digest of what that archive holds."""
 
 from __future__ import annotations
 
@@ -28,6 +28,8 @@ class ContextArchive:
     outputs: Collection[Path]
     check: Callable[[], None]
     """Called for each file. It raises an exception to stop the work."""
+    is_own: Callable[[Path], bool]
+    """Selects the files of planc, which a Dockerfile can copy but the digest does not cover."""
 
     @property
     def dockerfile_name(self) -> str:
@@ -56,17 +58,18 @@ class ContextArchive:
                 path = os.path.join(self.folder, name)
                 if (entry := _entry(name, path)) is None:
                     continue
-                digest.update(repr((name, entry.type, entry.mode, entry.linkname)).encode())
+                hashed = hashlib.sha256() if self.is_own(Path(path)) else digest
+                hashed.update(repr((name, entry.type, entry.mode, entry.linkname)).encode())
                 if entry.isreg():
                     with open(path, "rb") as content:
                         # A file that is edited while it is read must not be cached, so the
                         # digest becomes random if its time has changed.
-                        digest.update(hashlib.file_digest(content, "sha256").digest())
+                        hashed.update(hashlib.file_digest(content, "sha256").digest())
                         if file is not None:
                             content.seek(0)
                             archive.addfile(entry, content)
                             if os.fstat(content.fileno()).st_mtime != entry.mtime:
-                                digest.update(os.urandom(16))
+                                hashed.update(os.urandom(16))
                 elif file is not None:
                     archive.addfile(entry)
             if self.dockerfile_name == _ADDED_DOCKERFILE:

@@ -83,7 +83,7 @@ class ImageStore:
 
         assert container.build is not None
         builder = ImageBuilder(
-            self._engine, service, container.build, container.platform, self._run.outputs, job
+            self._engine, service, container.build, container.platform, self._run, job
         )
         built = {}
         for name in builder.base_images():

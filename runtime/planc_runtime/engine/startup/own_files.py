@@ -1,0 +1,34 @@
+"""Recognition of the files that a project has only because it uses planc."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from pathlib import Path
+
+import yaml
+
+_CONFIGS = ("planc.yaml", "planc.yml")
+
+
+class OwnFiles:
+    def __init__(self, root: Path) -> None:
+        settings = {}
+        for name in reversed(_CONFIGS):
+            with suppress(OSError, ValueError, TypeError, yaml.YAMLError):
+                settings = dict(yaml.safe_load((root / name).read_text("utf-8-sig")))
+        plans = Path(os.path.normpath(root / str(settings.get("plans", "plans"))))
+        # `planc init` writes the .gitignore, or asks for lines in it.
+        self._files = {root / name for name in (*_CONFIGS, ".gitignore")}
+        self._plans = f"{plans}{os.sep}"
+        # A folder that is not configured, or that contains the plans, may hold the application.
+        named = (settings[each] for each in ("generated", "reports") if each in settings)
+        folders = (f"{os.path.normpath(root / str(each))}{os.sep}" for each in named)
+        self._outputs = tuple(each for each in folders if not self._plans.startswith(each))
+
+    def includes(self, path: Path) -> bool:
+        if (text := f"{path}{os.sep}").startswith(self._outputs) or path in self._files:
+            return True
+        if not text.startswith(self._plans) or path.is_symlink():
+            return False
+        return any(path.glob("*.plan")) if path.is_dir() else path.suffix == ".plan"
