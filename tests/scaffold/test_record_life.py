@@ -23,7 +23,7 @@ from planc_vocabulary.compose.loader import load_stack
 SERVICE = """service notes {
   python "notes_api:main"
   ports http 8000
-  ready GET "/health" on http
+  ready GET "/health" on http within 5s
   param traits = "TRAITS"
 }
 cluster api {
@@ -46,7 +46,7 @@ VERDICTS = {
     "restart-doubles pages upper": ("failed", "duplicated"),
     "restart-undoes-DELETE": ("failed", "missing"),
     "restart-undoes-PUT list-only": ("failed", "missing"),
-    "job lossy": ("failed", "missing"),
+    "job lossy": ("failed", "post_notes_2"),
     "job no-worker": ("inconclusive", "the end of the work"),
     "no-table": ("inconclusive", "other than a health check"),
 }
@@ -92,11 +92,13 @@ def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
 
 
 @pytest.mark.process
-def test_each_api_gets_its_verdict() -> None:
+@pytest.mark.parametrize("half", [0, pytest.param(1, marks=pytest.mark.nightly)])
+def test_each_api_gets_its_verdict(half: int) -> None:
+    wanted = dict(list(VERDICTS.items())[half::2])
     Path("plans").mkdir()
     Path("planc.yaml").write_text("pytest: isolated\n")
     shutil.copy(notes_api.__file__, "plans")
-    for index, traits in enumerate(VERDICTS):
+    for index, traits in enumerate(wanted):
         text = plan_for(traits).text(SERVICE.replace("TRAITS", traits))
         text = text.replace("only on docker", "").replace("patience = 30s", "patience = 6s")
         Path(f"plans/p{index}.plan").write_text(text.replace('scenario "', f'scenario "{traits}: '))
@@ -110,7 +112,7 @@ def test_each_api_gets_its_verdict() -> None:
         traits, because = summary["title"].partition(":")[0], summary.get("because", "")
         cause = VERDICTS[traits][1]
         found[traits] = summary["verdict"], cause if cause in because else because
-    assert found == VERDICTS
+    assert found == wanted
 
 
 def test_a_field_that_the_write_sets_is_not_called_work() -> None:

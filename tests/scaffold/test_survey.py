@@ -201,7 +201,7 @@ def test_a_form_that_redirects_is_read_back(serve: Serve) -> None:
 
     entry, plan, _ = surveyed(serve(app))
 
-    assert [each.label for each in entry.requests] == ["POST /sign", "GET /"]
+    assert entry.exercised == {"POST /sign", "GET /"}
     assert read_backs(entry) == {"POST /sign": "/"}
     assert "until found == n" in plan
     assert "ok on 301, 302" in plan

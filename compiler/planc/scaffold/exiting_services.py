@@ -26,4 +26,4 @@ def is_tool(service: StackService) -> bool:
 def doubts_about(service: StackService) -> list[str]:
     """Return the gap that a service leaves in the verdict by having exited."""
     name = plan_name(service.name)
-    return [] if is_tool(service) else [f"a running {name}, which exited during planc init"]
+    return [] if is_tool(service) else [f"a running {name} that does not exit"]

@@ -105,9 +105,7 @@ class RecordChecks:
             _numbers(change),
             [f"{'let result = ' * change.moves_key}call {name}(id, {number})"],
             read,
-            [
-                f"let left = call {self._count}({number}) until left == {rows} {self._within}"
-            ],
+            [f"let left = call {self._count}({number}) until left == {rows} {self._within}"],
             is_listed=change.is_listed,
         )
 

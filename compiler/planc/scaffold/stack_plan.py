@@ -177,7 +177,8 @@ class StackPlan:
         if self.gaps:
             yield from ("", "# `planc init` did not see the following, so a run is inconclusive.")
             yield "# Fix the stack and generate the plan again, or delete a line to accept its gap."
-            yield from (f"expect reached {literal(printable(each))}" for each in self.gaps)
+            states = (f"{printable(each)} (not seen by planc init)" for each in self.gaps)
+            yield from (f"expect reached {literal(each)}" for each in states)
         yield "}"
 
     def _faults(self) -> Iterator[str]:
