@@ -181,7 +181,7 @@ class ApiDeclarations:
             yield from self._workload(self._writes, self._creations, clients, think * clients / 2)
         if self.changes:
             yield "# A cache must not keep a record that is changed while the cache is cut off."
-            yield from self._workload(self.changes, self._changes, 3, 1)
+            yield from self._workload(self.changes, self._changes, 3, _THINK_SECONDS)
 
     def _workload(
         self, name: str, operations: Sequence[str], clients: int, think: float

@@ -19,7 +19,7 @@ from planc_vocabulary.compose.stack import Stack, plan_name
 MAX_TARGETS, MAX_OUTAGES = 10, 4
 """The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
-_MIN_OUTAGE, _MAX_OUTAGE = 3, 20
+_MIN_OUTAGE, _MAX_OUTAGE = 2, 20
 _LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1000, 100
 """The milliseconds of load before a fault, and after it."""
 _DEFAULT_TIMEOUT = 600
@@ -100,8 +100,7 @@ class StackPlan:
         self._names = names = StackNames(stack)
         self.gaps = verdict_gaps(facts)
         self._lead = _LEAD_WITH_LOGIN if any(each.login for each in facts.entries) else _LEAD
-        has_timeline = self.cut or (self.delayed and (self.slow or self.stall))
-        lead = self._lead if has_timeline else None
+        lead = self._lead if self.cut else None
         self.apis = [
             ApiDeclarations(e, names.group(e.service), names.unique, lead) for e in facts.entries
         ]
@@ -167,7 +166,7 @@ class StackPlan:
         yield from self._faults()
         if final := [line for each in records for line in each.final]:
             yield from ("", "# Nothing that was acknowledged is lost, repeated or undone.")
-            yield from ("together {", *final, "}") if final[1:] else final
+            yield from _together(final)
         # Many stacks fail this, which must not hide the result of the checks above.
         for server, clients in self.outages.items():
             group, seconds = self._names.group(server), self._outage_seconds(clients)
@@ -182,12 +181,14 @@ class StackPlan:
         yield "}"
 
     def _faults(self) -> Iterator[str]:
-        target, lead = self._variable, self._under_load(self._lead)
-        # The long outage restarts the others.
-        others = [each for each in self.restarted if each not in self.delayed]
+        lead = self._under_load(self._lead)
+        # A long outage restarts a service too. No work piles up while an entry point is away, so
+        # its new container is enough.
+        covered = {*self.delayed, *({e.service for e in self.facts.entries} & {*self.replaced})}
+        others = [each for each in self.restarted if each not in covered]
         restart = [lead, *self._outage(incidents.RESTART.blows[0])]
         yield from self._loop("Services are restarted.", others, restart)
-        cut = self._timeline(self._reset, self._lead)
+        cut = self._timeline(self._reset, self._lead, [e.changes for e in self.apis if e.changes])
         yield from self._loop("The connections to each dependency are cut.", self.cut, cut)
         delays = self._timeline([*self.slow, *self.stall], 0 if self._lead == _LEAD else self._lead)
         delays += [f"{self._recovery}()"] if delays else []
@@ -195,11 +196,27 @@ class StackPlan:
         yield from self._loop(
             "Each dependency is slow, stalls and stays away.", self.delayed, delays
         )
-        yield from self._loop(
-            "A changed variable gives a service a new container, which keeps only its volumes.",
-            self.replaced,
-            [lead, f'upgrade {target} with env PLANC_REPLACED = "1" all at once'],
-        )
+        if self.replaced:
+            yield from (
+                "",
+                "# A changed variable makes a new container, with only the old volumes.",
+            )
+        for layer in self._layers(self.replaced):
+            groups = map(self._names.group, layer)
+            steps = [f'upgrade {e} with env PLANC_REPLACED = "1" all at once' for e in groups]
+            yield from (lead, *_together(steps), f"{self._recovery}()")
+
+    def _layers(self, services: Sequence[str]) -> list[list[str]]:
+        """Group services that are not connected, so that none starts without its dependency."""
+        links = {frozenset(each) for each in self.facts.links}
+        layers: list[list[str]] = []
+        for name in services:
+            free = (e for e in layers if not any(frozenset((name, other)) in links for other in e))
+            if layer := next(free, None):
+                layer.append(name)
+            else:
+                layers.append([name])
+        return layers
 
     def _under_load(self, milliseconds: int) -> str:
         length = duration_text(milliseconds)
@@ -210,11 +227,11 @@ class StackPlan:
         away = self._under_load(max(blow.length, self._lead))
         return [f"stop {self._variable}", away, f"start {self._variable}"]
 
-    def _timeline(self, blows: Sequence[Blow], lead: int) -> list[str]:
+    def _timeline(self, blows: Sequence[Blow], lead: int, more: Sequence[str] = ()) -> list[str]:
         """Return a block that ends with its last fault."""
         if not blows:
             return []
-        load = ", ".join([self._load, *(each.changes for each in self.apis if each.changes)])
+        load = ", ".join([self._load, *more])
         length = duration_text(lead + max(each.at + each.length for each in blows) + _TAIL)
         faults = (f"at {duration_text(lead + e.at)} {e.statement(self._variable)}" for e in blows)
         return [f"run {load} for {length} {{" if load else f"over {length} {{", *faults, "}"]
@@ -227,7 +244,7 @@ class StackPlan:
     def _outage_seconds(self, clients: Sequence[str]) -> int:
         """Return a time in which restarted services get far enough to need their dependency."""
         longest = max(self.facts.start_work.get(each, 0) for each in clients)
-        return min(max(_MIN_OUTAGE, math.ceil(longest)), _MAX_OUTAGE)
+        return min(max(_MIN_OUTAGE, math.ceil(1.5 * longest)), _MAX_OUTAGE)
 
     def _patience_seconds(self) -> int:
         """Return twice the longest start that was seen or that a healthcheck announces."""
@@ -237,3 +254,7 @@ class StackPlan:
         longest = max([0, *starts, *bounds, *self.facts.start_seconds.values()])
         least = _MIN_PATIENCE if self.facts.is_observed else _UNOBSERVED_PATIENCE
         return min(max(least, 10 * math.ceil(longest / 5)), _MAX_PATIENCE)
+
+
+def _together(steps: list[str]) -> list[str]:
+    return ["together {", *steps, "}"] if steps[1:] else steps
