@@ -12,6 +12,10 @@ import pytest
 from tests.scaffold import notes_api
 
 from planc.cli.main import main
+from planc.hunt.base_scenario import Load
+from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.syntax_node_helpers import has_upgrade
+from planc.project.project import Project
 from planc.scaffold.plan_summary import summary_lines
 from planc.scaffold.stack_facts import Entry
 from planc.scaffold.stack_plan import StackPlan
@@ -129,3 +133,19 @@ def test_a_description_that_no_port_serves_is_named() -> None:
     Path("other.yaml").write_text("openapi: 3.1.0\npaths: {/pets: {post: {}}}\n")
 
     assert "other.yaml is not used" in plan_for("", {"other.yaml": ""}).facts.notes[0]
+
+
+def test_a_hunt_keeps_the_checks_but_not_the_load_of_each_fault() -> None:
+    facts = plan_for("").facts
+    facts.links, facts.entries[0].operations[0].reaches = [("api", "db")], frozenset({"api", "db"})
+    Path("compose.yaml").write_text("services: {api: {image: x, depends_on: [db]}, db: {image: y}}")
+    Path("planc.yaml").touch()
+    plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
+    Path("stack.plan").write_text(plan.text('use "compose.yaml"'))
+    assert main(["lint", "stack.plan"]) == 0
+
+    [base] = load_base_scenarios(Project.find(), ["stack.plan"], "docker")
+
+    assert [each.text for each in base.notes if not each.is_checked] == []
+    assert sum(isinstance(each, Load) for each in base.steps) == 2
+    assert not has_upgrade(tuple(base.step_nodes()))

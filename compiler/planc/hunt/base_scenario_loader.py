@@ -42,6 +42,7 @@ from planc.hunt.statement_filter import (
     is_declared,
     is_history_check,
     is_recovery_check,
+    loads_of_faults,
     retained_parts,
     select_statements,
 )
@@ -218,6 +219,8 @@ class _PlanLoader:
             load_candidates(runs, suites),
             key=lambda e: (bool(e.body), seconds_of(e.duration) or COUNTED_LOAD_SECONDS),
         )
+        repeats = loads_of_faults(node, target) if len(runs) > 2 and is_stack(clusters) else ()
+        selected = [each for each in selected if id(each) not in repeats]
         steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
             steps.add(statement, is_target=statement is target)

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.hunt.fault_model import MIN_RECOVERY_SECONDS
+from planc.hunt.statement_filter import is_cross_service_check
 from planc.hunt.syntax_node_helpers import (
     CHECKS,
     GENERATED,
@@ -57,6 +58,10 @@ class _Unwrapper:
                     pending = [_renamed(each, old, new) for each in pending]
                 self._taken.add(statement.name.id)
             inner = self._one_pass(statement) if self._is_tested_load(statement) else None
+            if isinstance(statement, n.Together) and all(
+                map(is_cross_service_check, statement.body)
+            ):
+                inner = statement.body
             yield from (statement,) if inner is None else self.block(inner)
 
     def _is_tested_load(self, block: n.Node) -> bool:

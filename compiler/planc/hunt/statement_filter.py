@@ -8,6 +8,7 @@ nodes agree or that nothing is wrong. It does not if it states how much happened
 from __future__ import annotations
 
 from collections.abc import Collection
+from itertools import pairwise
 
 from planc.hunt.syntax_node_helpers import CALLS, has_upgrade, is_fault, names_in
 from planc.syntax import nodes as n
@@ -72,6 +73,21 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
         if keep:
             selected.append(statement)
     return _without_unused(selected)
+
+
+def loads_of_faults(scenario: n.Scenario, target: n.Run) -> set[int]:
+    """Return the ids of the loads that repeat the target only up to a fault, or until its end."""
+    names = {each.id for each in target.workloads}
+    return {
+        id(run)
+        for run, step in pairwise(scenario.body)
+        if isinstance(run, n.Run) and run is not target and not run.body
+        if {each.id for each in run.workloads} <= names and not has_upgrade(step)
+        if all(
+            isinstance(e, n.Fault | n.FaultCall)
+            for e in (step.body if isinstance(step, n.Together) else [step])
+        )
+    }
 
 
 def marks_of(root: object) -> set[n.Text]:

@@ -107,7 +107,7 @@ class StackPlan:
         self.apis = [each for each in self.apis if each.workloads]
         self._load = ", ".join(name for each in self.apis for name in each.workloads)
         self._patience, self._recovery = names.unique("patience"), names.unique("recovery")
-        self._variable = names.unique("target")
+        self._variable, self._renewal = names.unique("target"), names.unique("new_container")
 
     def _possible(self, blows: Iterable[Blow]) -> list[Blow]:
         """Return the blows that the engine can inject, each with only the kinds that it can."""
@@ -144,9 +144,17 @@ class StackPlan:
         yield f"fault {self._recovery} {{"
         yield from (f"wait until {each} within {patience}" for each in conditions)
         yield from ("}", "")
-        yield from self._scenario()
+        if self.replaced:
+            yield "# A changed variable makes a new container, which keeps only the volumes."
+            yield f"fault {self._renewal}({self._variable}) {{"
+            yield from (
+                f'upgrade {self._variable} with env PLANC_REPLACED = "1" all at once',
+                "}",
+                "",
+            )
+        yield from self._scenario(conditions)
 
-    def _scenario(self) -> Iterator[str]:
+    def _scenario(self, conditions: Sequence[str]) -> Iterator[str]:
         """Yield one scenario with all faults, because each start and each final check is slow."""
         entries, records = self.facts.entries, [e for each in self.apis for e in each.records]
         count = f"{sum(len(e.exercised) for e in entries)} of {sum(e.known for e in entries)}"
@@ -164,6 +172,8 @@ class StackPlan:
         yield f"{self._recovery}()"
         yield from (f"wait until {e} within {self._patience}" for r in records for e in r.initial)
         yield from self._faults()
+        yield from ("", "# `planc hunt` makes the following checks after its own faults.")
+        yield from (f"eventually within {self._patience} {each}" for each in conditions)
         if final := [line for each in records for line in each.final]:
             yield from ("", "# Nothing that was acknowledged is lost, repeated or undone.")
             yield from _together(final)
@@ -196,14 +206,9 @@ class StackPlan:
         yield from self._loop(
             "Each dependency is slow, stalls and stays away.", self.delayed, delays
         )
-        if self.replaced:
-            yield from (
-                "",
-                "# A changed variable makes a new container, with only the old volumes.",
-            )
+        yield from ("", "# Containers are replaced.") if self.replaced else ()
         for layer in self._layers(self.replaced):
-            groups = map(self._names.group, layer)
-            steps = [f'upgrade {e} with env PLANC_REPLACED = "1" all at once' for e in groups]
+            steps = [f"{self._renewal}({self._names.group(each)})" for each in layer]
             yield from (lead, *_together(steps), f"{self._recovery}()")
 
     def _layers(self, services: Sequence[str]) -> list[list[str]]:
