@@ -87,6 +87,18 @@ def test_a_build_makes_the_program_or_is_an_error(project, command, expected):
         assert main(["check", "--on", "local"]) == 0
 
 
+def test_a_failed_build_ends_a_hunt_with_its_output(project, capsys):
+    text = 'plan "p"\n' + app('build command "sh build.sh"', 'command "api"', "ports http 80")
+    text += 'workload w on c { command "true" }\nscenario "s" { run w }'
+    write({"plans/p.plan": text, "build.sh": "echo once >>builds; seq 9; echo undefined; exit 1"})
+
+    assert main(["hunt", "--on", "local"]) == 2
+
+    assert "    undefined" in capsys.readouterr().err
+    assert Path("builds").read_text() == "once\n"
+    assert not Path("plans/found").exists()
+
+
 def test_a_build_ends_when_its_run_is_killed(project):
     os.mkfifo("alive")
     code = "from planc_runtime.engine.startup.build_process import run_build\n"

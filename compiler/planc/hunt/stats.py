@@ -64,6 +64,9 @@ class HuntStats:
     points: list[PointCoverage] = field(default_factory=list)
     only_points: bool = False
     """Whether the points stage is the whole hunt."""
+    old_programs: set[str] = field(default_factory=set)
+    build_failure: str = ""
+    """The message and the output of a failed build, which ends the hunt."""
 
     @property
     def runs(self) -> int:
@@ -72,6 +75,9 @@ class HuntStats:
     def record(self, result: TrialResult, purpose: RunPurpose) -> None:
         self.verdicts[result.verdict] += 1
         self.purposes[purpose] += 1
+        self.old_programs.update(result.old_programs)
+        if result.build_failed:
+            self.build_failure, self.abort_reason = result.reason, "a build failed"
         self.simulated_seconds += result.simulated_seconds
         new_states = result.coverage.states - self.coverage.states - self.known_states
         self.new_state_times += [time.monotonic()] * len(new_states)

@@ -138,6 +138,7 @@ def _gaps_of_schedules(
 def _outcome_lines(stats: HuntStats) -> Iterator[str]:
     for location, reason in stats.excluded.items():
         yield f"excluded: {location}: {reason}"
+    yield from sorted(stats.old_programs)
     if stats.abort_reason:
         yield f"the hunt was stopped: {stats.abort_reason}"
     if stats.duplicates:

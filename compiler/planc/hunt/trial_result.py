@@ -122,6 +122,8 @@ class TrialResult:
     """A copy of `folder` that outlasts the hunt."""
     rounds: tuple[Round, ...] = ()
     """The episodes that have run to their end."""
+    build_failed: bool = False
+    old_programs: tuple[str, ...] = ()
     has_unusable_suite: bool = False
     """Whether a test command could not pass twice without a fault."""
     left_out: tuple[tuple[str, str], ...] = ()
@@ -178,6 +180,8 @@ def read_trial_result(
         measure_failover(events),
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
+        build_failed=summary.build_failed,
+        old_programs=tuple(summary.old_programs),
         is_aborted=ResultKind.ABORTED in kinds,
         has_unusable_suite=ResultKind.SUITE_UNUSABLE in kinds,
         left_out=tuple(e for each in summary.expectations for e in each.data.get(LEFT_OUT, ())),

@@ -256,6 +256,8 @@ class ScenarioSummary(Record):
     """The nodes of which a stop needed SIGKILL."""
     remarks: list[str] = Field(default_factory=list)
     """Observations that no expectation of the plan checks."""
+    old_programs: list[str] = Field(default_factory=list)
+    """The remarks on programs that are older than their source."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     not_reached: list[StatementSummary] = Field(default_factory=list)

@@ -14,6 +14,7 @@ from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc_vocabulary import limits
 from planc_vocabulary.planted_bug_option import OnePlant
+from planc_vocabulary.text_sanitizer import sanitize
 from planc_vocabulary.units import UNITS
 
 
@@ -81,6 +82,8 @@ def main(arguments: Sequence[str]) -> int:
             result = hunt.run(progress)
     finally:
         progress.clear()
+    if result.stats.build_failure:
+        raise UsageError(sanitize(result.stats.build_failure))
     if corpus is not None:
         unit = "h simulated" if result.stats.is_simulated else "h in scenarios"
         totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} {unit}"

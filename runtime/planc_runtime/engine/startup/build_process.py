@@ -12,7 +12,8 @@ from typing import NamedTuple
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
 from planc_vocabulary.text_sanitizer import strip_escapes
 
-_TIMEOUT = 3600
+_TIMEOUT = 1200
+"""Well below the time after which a hunt reports a run that does not end as a finding."""
 _MAX_OUTPUT = 4 << 20
 _GUARD = "trap '' TERM HUP TTIN TTOU; read _ || { kill -TERM 0; sleep 1; kill -KILL 0; }"
 """The leader of the build's process group. If its input ends without a line, which even SIGKILL of

@@ -38,7 +38,8 @@ def add_remarks(
         summary.because = "\n".join([summary.because, *dict.fromkeys(filter(None, advice))])
     nodes = list({each.service: each for each in nodes if each.starts}.values())
     tree = SourceTree(config.root)
-    found = list(_old_programs(nodes, tree))
+    summary.old_programs = list(_old_programs(nodes, tree))
+    found = list(summary.old_programs)
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)
     # The terminal shows only the first remarks.
