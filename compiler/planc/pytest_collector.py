@@ -46,6 +46,12 @@ _MODULES: pytest.StashKey[dict[Path, ModuleOfPlan]] = pytest.StashKey()
 """The modules that have been collected, by the path of their plan."""
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """The controller of pytest-xdist sets up no fixture, but reports the coverage of all."""
+    if config.getoption("planc_coverage", False):
+        config.pluginmanager.import_plugin("planc.fixture.plugin")
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection(session: pytest.Session) -> None:
     """Add the plans to a bare `pytest` whose `testpaths` would silently leave them out."""

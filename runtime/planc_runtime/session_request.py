@@ -83,6 +83,12 @@ class SessionRequest:
     """A line of the plan. The invariants across services before it end as soon as they hold."""
     run_id: str = ""
     """Sessions with the same id share their builds and pulls."""
+    hold_fd: int | None = None
+    """A socket, over which the caller uses the cluster of each failed scenario."""
+    stays_up: bool = False
+    """Holds the cluster of a scenario that has passed instead."""
+    prepared_faults: Sequence[str] = ()
+    """The faults for which nodes are instrumented, besides those of their scenario."""
     progress: str | None = None
     """The file that receives progress lines, or `-` for pytest's own output."""
     watchdog_fd: int | None = None

@@ -20,6 +20,7 @@ _GROUPS = {
     },
     "run plans": {
         "run": "compile plans, run their scenarios and write reports",
+        "up": "start the clusters of a plan and keep them up",
         "mutate": "check that scenarios fail when the system is broken",
         "hunt": "search for fault schedules that violate invariants",
         "recheck": "check a recorded history again",
@@ -61,6 +62,7 @@ def main(arguments: list[str] | None = None) -> int:
     """Run one command line and return its exit status. This function never raises."""
     is_process = arguments is None
     if is_process:
+        _replace_closed_input()
         _tune_startup(sys.argv[1] if sys.argv[1:] else "")
     arguments = sys.argv[1:] if arguments is None else arguments
     from planc.errors import UsageError
@@ -85,9 +87,17 @@ def main(arguments: list[str] | None = None) -> int:
         return _unexpected(error, arguments)
 
 
+def _replace_closed_input() -> None:
+    """Otherwise a lock or a pipe would get the descriptor 0, which no session can inherit."""
+    if sys.stdin is None:
+        import os
+
+        os.open(os.devnull, os.O_RDONLY)
+
+
 def _tune_startup(verb: str) -> None:
-    # The language server must respond without long pauses.
-    if verb != "lsp":
+    # The language server and forwarded connections must respond without long pauses.
+    if verb not in ("lsp", "up"):
         startup_tuning.postpone_collections()
     # Checking an unchanged plan that is named never imports `dataclasses`.
     if verb in VERBS and not (verb == "check" and sys.argv[-1].endswith(".plan")):
@@ -97,7 +107,7 @@ def _tune_startup(verb: str) -> None:
 def _starts_one_session(arguments: list[str]) -> bool:
     """Guess this before the options are parsed. A wrong guess only costs time."""
     # pytest's own options can change how it imports its plug-ins.
-    others = {"--", "--watch", "--dask", "--dry-run", "--help", "-h"}
+    others = {"--", "--watch", "--dask", "--dry-run", "--hold", "--help", "-h"}
     return arguments[:1] == ["run"] and others.isdisjoint(arguments) and sys.platform != "win32"
 
 

@@ -33,6 +33,7 @@ _LOCAL_ONLY = (
 )
 _IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
 _EXCLUDED = {
+    "hold": ("merge", "watch", "dask", "pdb", "n"),
     "shard": ("merge", "watch", "lf", "check_determinism"),
     "merge": (
         "watch",
@@ -194,6 +195,7 @@ def _add_debugging(parser: Parser) -> None:
     parser.section("debugging")
     option = parser.option
     option("--pdb", action="store_true", help="open a debugger where an expectation fails")
+    option("--hold", action="store_true", help="keep the cluster of a failed scenario up")
     option("--plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
     option("--control", type=_control, metavar="NAME", help="apply a built-in defect from outside")
     option(

@@ -90,7 +90,7 @@ def view_library(library: m.Library, place: LibraryPathOf) -> ModuleView:
     """Lower the declarations of a library."""
     names, libraries = name_with_libraries({library.path}, library.declarations, shared=True)
     own = tuple(each for each in library.declarations if each.span.path == library.path)
-    return _Module(
+    return ModuleBuilder(
         library.path, f"Library {library.title}", names, own, load_libraries(libraries, place)
     ).build_view()
 
@@ -104,7 +104,7 @@ def load_libraries(libraries: Mapping[str, str], place: LibraryPathOf) -> tuple[
     )
 
 
-class _Module:
+class ModuleBuilder:
     """Builds a module of declarations. `start` holds its first lines."""
 
     def __init__(
@@ -155,7 +155,7 @@ class _Module:
         return [f"# {comment}", *signature(f"def {name}", typed, "planc.Action"), *body]
 
 
-class _PlanModule(_Module):
+class _PlanModule(ModuleBuilder):
     def __init__(
         self,
         plan: m.Plan,

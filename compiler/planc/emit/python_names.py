@@ -53,6 +53,10 @@ class Names:
         self._numbers: dict[str, int] = {}
         """The last numeric suffix that was used for each requested name."""
 
+    @property
+    def taken(self) -> frozenset[str]:
+        return frozenset(self._taken)
+
     def inside(self, keys: Iterable[str]) -> Names:
         """Return the table for a function that uses the module-level names of `keys`.
 

@@ -8,7 +8,7 @@ every module is checked against it before it is written.
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from planc.emit.expression_lowering import RENAMED
 from planc.python_syntax import syntax_tree
@@ -79,12 +79,12 @@ class ForbiddenSyntax(Exception):
     """A module contains syntax outside the allowlist, which is a bug in the emitter."""
 
 
-def require_allowed(text: str) -> None:
+def require_allowed(text: str, bound: Iterable[str] = ()) -> None:
     """Raise an error if the module contains anything that is not on the allowlist."""
     nodes = list(ast.walk(syntax_tree(text)))
     annotations = set(map(id, _annotations(nodes)))
     called = {id(node.func) for node in nodes if isinstance(node, ast.Call)}
-    known = _bound_names(nodes)
+    known = _bound_names(nodes).union(bound)
     libraries = _library_names(nodes)
     for node in nodes:
         _require(type(node) in NODES, node, f"a {type(node).__name__}")

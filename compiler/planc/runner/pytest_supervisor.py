@@ -137,7 +137,8 @@ class PytestSession:
             return launch(request, progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))
         environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
-        descriptors = [each for each in (progress, watchdog, request.lock_fd) if each is not None]
+        passed = (progress, watchdog, request.lock_fd, request.hold_fd)
+        descriptors = [each for each in passed if each is not None]
         server = self._fork_server if FORKS_ANY_WORK or request.backend == "sim" else None
         if early and early.suits(request.root, environment):
             server = early

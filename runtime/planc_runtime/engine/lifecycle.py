@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import time
 import traceback
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -79,6 +79,8 @@ class Lifecycle:
     lasting_errors: LastingErrors
     interrupted_flows: InterruptedFlows
     reach: Reach
+    hold: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
+    """Keeps the cluster up after the verdict."""
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         completed, started = False, time.time()
@@ -104,6 +106,8 @@ class Lifecycle:
                     self._store()
                 if completed:
                     await self.missed_deadlines.finish(self.recorder.summary)
+                if self.hold is not None:
+                    await self.hold(parameters)
             finally:
                 self.missed_deadlines.close()
                 await self._tear_down()

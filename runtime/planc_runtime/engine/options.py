@@ -45,6 +45,10 @@ class Options:
     """The file of an `Exploration` of failure points, which the run continues."""
     quick_until: int | None = None
     """A line of the plan. The invariants across services before it end as soon as they hold."""
+    hold_fd: int | None = None
+    """See `SessionRequest`, also for the next two."""
+    stays_up: bool = False
+    prepared_faults: frozenset[str] = frozenset()
 
     @property
     def plants(self) -> list[str]:

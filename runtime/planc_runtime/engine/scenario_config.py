@@ -14,6 +14,7 @@ from planc_runtime.engine.options import Options
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
+from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
 from planc_vocabulary.scenario_runs import Run
 
@@ -31,6 +32,7 @@ class ScenarioConfig:
     """The errors that the loads and the checks of this run got."""
     built: set[tuple[str, ...]] = field(default_factory=set, kw_only=True, compare=False)
     """The build commands that are known to have succeeded."""
+    redactor: Redactor = field(default_factory=Redactor, kw_only=True, compare=False)
     run: Run = Run.DECLARED
     fresh_keys: bool = False
     """True if the data of an earlier run has outlived its cluster."""

@@ -79,6 +79,7 @@ def run_once(
         began = time.perf_counter()
         allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
+        fault_kinds |= options.prepared_faults
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
@@ -88,7 +89,7 @@ def run_once(
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
             config, redactor = with_stacks(config, summary)
-        config = _with_redacted_progress(config, redactor)
+        config = _with_redacted_progress(replace(config, redactor=redactor))
         measured = coverage and coverage.running(summary)
         with measured or nullcontext(), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
@@ -125,7 +126,8 @@ def _kinds_at_points(options: Options) -> set[str]:
     return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
 
 
-def _with_redacted_progress(config: ScenarioConfig, redactor: Redactor) -> ScenarioConfig:
+def _with_redacted_progress(config: ScenarioConfig) -> ScenarioConfig:
+    redactor = config.redactor
     if (listener := config.options.progress) is None:
         return config
 

@@ -439,6 +439,15 @@ def assemble(
         aborts,
     )
     follow_up = FollowUp(config, topology, recorder, phases, faults, overload, client_factory)
+    hold = None
+    if config.options.hold_fd is not None:
+        from planc_runtime.engine.hold.server import HoldServer
+        from planc_runtime.engine.hold.statement_runner import StatementRunner
+
+        runner = StatementRunner(
+            config, topology, recorder, faults, interpreter, waiter, inconclusive
+        )
+        hold = HoldServer(config, topology, recorder, exits, callers, runner).hold
     return Lifecycle(
         config,
         topology,
@@ -469,6 +478,7 @@ def assemble(
             restarted_nodes,
             Meetings(oplog, phases, faults),
         ),
+        hold,
     )
 
 

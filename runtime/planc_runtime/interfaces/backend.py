@@ -46,6 +46,9 @@ PROGRAM_PREFIX: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar
 HOST: contextvars.ContextVar[str] = contextvars.ContextVar("planc_host", default="")
 """The host of the current context. It is empty if all code runs on one host."""
 
+UNPREPARED = "the nodes were started without preparing for this fault; add it to the scenario"
+"""The reason why a fault that is missing from `Settings.faults` is refused."""
+
 
 @dataclass(frozen=True, slots=True)
 class Settings:

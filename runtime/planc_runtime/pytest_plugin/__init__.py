@@ -72,6 +72,9 @@ class _LoadRequest(argparse.Action):
             SessionRequest.load_into(namespace, Path(value))
         except (OSError, ValueError) as error:
             raise argparse.ArgumentError(self, f"cannot read the request: {error}") from None
+        if getattr(namespace, "planc_hold_fd", None) is not None:
+            # The project's settings for pytest-xdist and pytest-timeout would prevent a hold.
+            namespace.numprocesses = namespace.timeout = 0
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

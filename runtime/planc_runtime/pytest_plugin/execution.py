@@ -215,6 +215,9 @@ def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options
         stop_at=request.stop_at,
         quick_until=request.quick_until,
         points=Path(request.points) if request.points else None,
+        hold_fd=request.hold_fd,
+        stays_up=request.stays_up,
+        prepared_faults=frozenset(request.prepared_faults),
         debug=bool(item.config.getoption("usepdb", False)),
     )
 
@@ -231,7 +234,8 @@ def _test(item: pytest.Function) -> Test:
 
 
 def _host_lock(item: pytest.Function, backend: str) -> AbstractContextManager[None]:
-    if backend == "sim":
+    # An exclusive scenario would wait forever for the fixture of its own pytest session.
+    if backend == "sim" or request_of(item.config).stays_up:
         return nullcontext()
     # Two scenarios against the same servers would see each other's faults.
     exclusive = backend == "external" or item.get_closest_marker(EXCLUSIVE) is not None

@@ -3,8 +3,8 @@
 A message is a line of JSON with a `kind`, followed by `size` bytes of compressed payload. Those
 that belong to one pytest session have its number in `session`.
 
-    to the runner:    heartbeat, remove, folder, link, file, start, signal, close
-    from the runner:  ready, heartbeat, file, progress, exit, failure, closed
+    to the runner:    heartbeat, remove, folder, link, file, start, signal, channel, close
+    from the runner:  ready, heartbeat, file, progress, channel, exit, failure, closed
 """
 
 from __future__ import annotations

@@ -6,6 +6,7 @@ import asyncio
 import os
 import shutil
 import signal
+import socket
 import stat
 import subprocess
 import sys
@@ -16,6 +17,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from planc_runtime.remote import protocol
+from planc_runtime.remote.channel_relay import ChannelRelay
 from planc_runtime.results import progress_messages as messages
 from planc_runtime.session_request import SessionRequest
 
@@ -68,6 +70,7 @@ class Session:
         self._send = send
         self._sent: dict[Path, tuple[int, int]] = {}
         self._process: subprocess.Popen[bytes] | None = None
+        self.relay: ChannelRelay | None = None
 
     def start(self) -> asyncio.Task[int]:
         """Start pytest. The task returns its exit status when all of its files have been sent."""
@@ -78,6 +81,12 @@ class Session:
             "reports": self._reports,
             "progress": f"/dev/fd/{write_end}",
         }
+        passed = [write_end]
+        if request.get("hold_fd") is not None:
+            own, other = socket.socketpair()
+            self.relay = ChannelRelay(own, self.number, self._send)
+            passed.append(other.detach())
+            request["hold_fd"] = passed[-1]
         SessionRequest(**request).write(Path(fields["request_file"]))
         with (self._reports / "pytest.log").open("wb") as log:
             self._process = subprocess.Popen(
@@ -87,10 +96,11 @@ class Session:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=subprocess.STDOUT,
-                pass_fds=[write_end],
+                pass_fds=passed,
                 start_new_session=True,
             )
-        os.close(write_end)
+        for descriptor in passed:
+            os.close(descriptor)
         return asyncio.create_task(self._run(self._process, read_end))
 
     def send_signal(self, number: int) -> None:
@@ -123,6 +133,8 @@ class Session:
         async for line in lines:
             await self._forward(line.decode(errors="replace"))
         await status
+        if self.relay is not None:
+            await self.relay.close()
         await self._send_files(self._reports.rglob("*"))
         for path in (self._root / protocol.BASELINES).glob("*.json"):
             await self._send_file(path, f"{protocol.PROJECT}/{protocol.BASELINES}/{path.name}")

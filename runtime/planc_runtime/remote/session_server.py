@@ -95,6 +95,9 @@ class SessionServer:
         elif message.kind == "signal":
             if fields["session"] in self._sessions:
                 self._sessions[fields["session"]].send_signal(fields["number"])
+        elif message.kind == "channel":
+            if (held := self._sessions.get(fields["session"])) and held.relay:
+                held.relay.deliver(message.payload)
         else:
             received_files.apply(message, self._work)
 

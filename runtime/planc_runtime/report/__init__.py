@@ -7,7 +7,14 @@ the run was killed.
 
 from __future__ import annotations
 
-from planc_runtime.report.assemble import Analysis, Assembled, analyze, assemble, render
+from planc_runtime.report.assemble import (
+    Analysis,
+    Assembled,
+    analyze,
+    assemble,
+    render,
+    render_coverage,
+)
 from planc_runtime.report.code_coverage import RunCoverage, read_unconverted
 from planc_runtime.report.model import WORST_FIRST
 from planc_runtime.report.results_reader import read_run, record_interruption
@@ -23,4 +30,5 @@ __all__ = [
     "read_unconverted",
     "record_interruption",
     "render",
+    "render_coverage",
 ]

@@ -99,6 +99,17 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
     return Assembled(run, reports / INDEX)
 
 
+def render_coverage(reports: Path) -> Path | None:
+    """Write only the coverage reports, and return their index. Raises CannotRun."""
+    from planc_runtime.report.coverage_files import write_coverage
+
+    with explain_write_errors(reports):
+        if (coverage := collect_coverage(run := read_run(reports))) is None:
+            return None
+        write_coverage(run, coverage)
+    return reports / RUN_COVERAGE / INDEX if coverage.total.files else None
+
+
 def _render_plan(
     plan: PlanReport, coverage: Coverage | None, gates: GateResults | None
 ) -> html.PlanView:

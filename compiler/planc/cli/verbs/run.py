@@ -9,6 +9,7 @@ import sys
 import tempfile
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -113,6 +114,10 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if not options.backend_chosen:
         options.on = default_backends(compiled, options.on)[0]
         reject_conflicts(options)
+    if options.hold:
+        from planc.live.up_session import require_backend
+
+        require_backend(options.on)
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
     gates, catalogue = _gates(options, project), read_catalogue(project)
@@ -362,7 +367,12 @@ class _Run:
             from planc.runner.scenario_listing import index_of
 
             request = replace(request, index=index_of(self.selection.compiled, request.root))
-        executor = SubprocessExecutor(_terminal(self.options), preload)
+        executor: Executor = SubprocessExecutor(_terminal(self.options), preload)
+        if self.options.hold:
+            from planc.cli.cluster_console import ClusterConsole
+            from planc.live.holder import Holder
+
+            executor = Holder(executor, partial(ClusterConsole().attend_failure, request.root))
         if phases := self.options.phases:
             return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
         return _run_with_display(executor, request)

@@ -15,6 +15,7 @@ from planc.runner.remote.upload import Upload
 from planc.runner.result import INTERRUPTED
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.remote import protocol
+from planc_runtime.remote.channel_relay import ChannelRelay
 from planc_vocabulary.system_calls.processes import KILL
 
 READY_SECONDS = 120
@@ -186,14 +187,19 @@ class Connection(ABC):
             return INTERRUPTED
         await self._send(protocol.encode("start", **session.start_fields()))
         forwarder = asyncio.create_task(self._forward_signals(session, inbox))
+        relay = session.channel and ChannelRelay(session.channel, session.number, self._send)
         try:
             while (message := await self._receive(inbox)).kind != "exit":
                 if message.kind == "file":
                     session.store(message)
                 elif message.kind == "progress":
                     await asyncio.to_thread(session.progress, message.fields["line"])
+                elif message.kind == "channel" and relay:
+                    relay.deliver(message.payload)
         finally:
             forwarder.cancel()
+            if relay:
+                await relay.close()
         return int(message.fields["status"])
 
     async def _forward_signals(self, session: RemoteSession, inbox: Inbox) -> None:

@@ -11,6 +11,7 @@ import os
 import posixpath
 import shlex
 import signal
+import socket
 import subprocess
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -29,6 +30,7 @@ from planc_vocabulary.platform_support import WINDOWS, host_system
 from planc_vocabulary.system_calls.processes import KILL
 
 _LOCAL_FIELDS = ("reports", "progress", "watchdog_fd", "lock_fd", "render_reports", "direct")
+_HOLD_FIELDS = ("hold_fd", "stays_up", "prepared_faults")
 _FILES_WITH_PATHS = ("summary.json", "events.jsonl", "pytest.log", "lines.json", "journal.json")
 _NUMBERS = itertools.count(1)
 
@@ -67,6 +69,8 @@ class RemoteSession:
         self._root, self._reports = site.folders(request)
         self._exchanged = [*request.exchanged, *([Path(request.points)] if request.points else [])]
         self._progress = os.dup(progress)
+        held = request.hold_fd
+        self.channel = None if held is None else socket.socket(fileno=socket.dup(held))
         self._exited = threading.Event()
         self._begun = False
 
@@ -84,6 +88,9 @@ class RemoteSession:
         request = self.request
         request_file = protocol.WORK / f"request-{self.number}.json"
         names = (each.name for each in fields(SessionRequest) if each.name not in _LOCAL_FIELDS)
+        if request.hold_fd is None:
+            # The image of a runner pod may be from a release that does not know them.
+            names = (each for each in names if each not in _HOLD_FIELDS)
         changed = {
             "render_reports": False,
             "points": request.points and self._remote(Path(request.points)),
@@ -186,6 +193,8 @@ class RemoteSession:
     def exit(self, status: int) -> None:
         self.returncode = status
         os.close(self._progress)
+        if self.channel is not None:
+            self.channel.close()
         self._exited.set()
 
     # --- the methods of a process

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import UNPREPARED
 
 if TYPE_CHECKING:
     from planc_runtime.backend_support.io_steps.watch import StepWatch
@@ -27,6 +28,5 @@ class WatchedWorld:
 
     def _step_watch(self) -> StepWatch:
         if self._steps is None:
-            reason = "it was not declared before the nodes started (Settings.faults)"
-            raise NotSupported(self.name, "watch the steps of nodes", help=reason)
+            raise NotSupported(self.name, "watch the steps of nodes", help=UNPREPARED)
         return self._steps

@@ -45,6 +45,7 @@ from planc_runtime.backends.docker.storage.scratch import Scratch
 from planc_runtime.backends.docker.storage.volumes import Volumes
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import (
+    UNPREPARED,
     Damage,
     FaultHandle,
     HostCommand,
@@ -391,7 +392,7 @@ class DockerWorld(WatchedWorld):
         for capability in wanted:
             reason = self.missing.get(capability, "")
             if capability not in self._settings.faults:
-                reason = "the fault was not declared before the nodes started (Settings.faults)"
+                reason = UNPREPARED
             if reason:
                 raise NotSupported(self.name, f"{capability.replace('_', ' ')} here: {reason}")
 

@@ -29,7 +29,7 @@ from planc_runtime.backends.local.host_faults import LocalHostFaults
 from planc_runtime.backends.local.network_setup import Network, open_network
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
-from planc_runtime.interfaces.backend import Damage, FaultHandle, HostCommand, Settings
+from planc_runtime.interfaces.backend import UNPREPARED, Damage, FaultHandle, HostCommand, Settings
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
     ClockRule,
@@ -259,8 +259,7 @@ class LocalWorld(WatchedWorld):
         if capability not in self.capabilities:
             raise self._not_supported(capability)
         if capability not in self._settings.faults:
-            reason = "the fault was not declared before the nodes started (Settings.faults)"
-            raise NotSupported(self.name, capability.replace("_", " "), help=reason)
+            raise NotSupported(self.name, capability.replace("_", " "), help=UNPREPARED)
 
     def _not_supported(self, capability: str) -> NotSupported:
         reason = self.missing.get(capability, "")

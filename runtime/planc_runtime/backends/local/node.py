@@ -73,6 +73,11 @@ class LocalNode:
         )
 
     @property
+    def pid(self) -> int | None:
+        """See `HasPid`."""
+        return self._pid() if self.incarnation else None
+
+    @property
     def state(self) -> NodeState:
         if self._incarnation is None:
             return NodeState.CREATED

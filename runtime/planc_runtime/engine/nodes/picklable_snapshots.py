@@ -69,7 +69,7 @@ class NodeSnapshot:
     external: bool = False
     """True if an orchestrator or an operator starts and configures it."""
     pid: int | None = None
-    """The id of its container's first process on this host, while it runs on `docker`."""
+    """The id of its first process on this host, while it runs on `local` or `docker`."""
     exit: int | None = None
     forced_stop: str = ""
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -40,11 +41,25 @@ class Recorder:
         """True to suppress the events of steps and expectations, as during many small trials."""
         self.end_scenario: Callable[[], None] | None = None
         """Ends the scenario's body early. It is set while the body runs."""
+        self._is_recording = True
+
+    @contextmanager
+    def off_the_record(self) -> Iterator[None]:
+        """Keep what happens in the block out of the scenario's events and its summary."""
+        kept = self.summary, self.notes
+        self.summary, self.notes = self.summary.model_copy(deep=True), RunNotes()
+        self._is_recording = False
+        try:
+            yield
+        finally:
+            self.summary, self.notes = kept
+            self._is_recording = True
 
     def emit(self, kind: str, **fields: Any) -> None:
         if self.quiet and kind in ("step", "expectation"):
             return
-        self._events.add(kind, **fields)
+        if self._is_recording:
+            self._events.add(kind, **fields)
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 

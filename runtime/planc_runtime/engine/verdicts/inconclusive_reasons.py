@@ -63,11 +63,7 @@ class InconclusiveReasons:
         yield from self._omissions()
         if not self.recorder.notes.is_partial:
             yield from self._nothing_evaluated()
-        yield from self._missed_faults()
-        if not self._allows_idle_faults():
-            for record in self.ineffective_faults():
-                text = f"`{record.name}` had no effect: {record.effect}"
-                yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
+        yield from self.fault_reasons()
         yield from self._unanswered_workloads()
         # A function of the plan that reads the history may expect every request to be refused.
         is_judged = {Feature.HISTORY, Feature.PYTHON} <= self.config.declaration.facts.features
@@ -83,6 +79,14 @@ class InconclusiveReasons:
             [block for block in self.phases.blocks if not block.lag_checked]
         )
         yield from self._idle_faults()
+
+    def fault_reasons(self) -> Iterator[Reason]:
+        """Yield a reason for each statement whose faults were not applied, or had no effect."""
+        yield from self._missed_faults()
+        if not self._allows_idle_faults():
+            for record in self.ineffective_faults():
+                text = f"`{record.name}` had no effect: {record.effect}"
+                yield Reason(kind=ResultKind.FAULT_WITHOUT_EFFECT, line=record.line, text=text)
 
     def _omissions(self) -> Iterator[Reason]:
         """Yield a reason for each statement that was not executed, or only in part."""

@@ -89,7 +89,7 @@ def test_an_undeclared_fault_that_needs_interception_is_refused(run: Run) -> Non
             await world.set_disk("n1", DiskRule(full=True))
         with pytest.raises(NotSupported) as lost:
             await world.lose_unsynced("n1")
-        assert "Settings.faults" in (full.value.help or "")
-        assert "Settings.faults" in (lost.value.help or "")
+        assert "without preparing" in (full.value.help or "")
+        assert "without preparing" in (lost.value.help or "")
 
     run(main)

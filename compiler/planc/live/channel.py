@@ -1,0 +1,93 @@
+"""The command's end of the channel to held clusters. See `planc_runtime.remote.tunnel`."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import socket
+import threading
+from collections.abc import Coroutine
+from functools import partial
+from queue import SimpleQueue
+from typing import Any, TypeVar
+
+from planc.live.loopback_port import LoopbackPort
+from planc_runtime.remote.protocol import Message
+from planc_runtime.remote.tunnel import HeldNode, Tunnel
+from planc_vocabulary.system_calls.resources import allow_many_descriptors
+
+T = TypeVar("T")
+
+
+class Channel:
+    """Forwards connections in a thread of its own, so that they never wait for the caller."""
+
+    def __init__(self) -> None:
+        allow_many_descriptors()
+        own, self.other_end = socket.socketpair()
+        self.inbox = SimpleQueue[Message]()
+        self._ports: dict[tuple[str, int], LoopbackPort] = {}
+        self._up: set[str] = set()
+        self._numbers = itertools.count()
+        self._loop = asyncio.SelectorEventLoop()
+        self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
+        self._thread.start()
+        self._tunnel = self._call(Tunnel.over(own))
+        self._reading = asyncio.run_coroutine_threadsafe(self._read(), self._loop)
+
+    def send(self, kind: str, **fields: object) -> None:
+        self._loop.call_soon_threadsafe(partial(self._tunnel.send, kind, **fields))
+
+    def forward(self, host: str, port: int) -> int:
+        """Return the port on loopback that leads to a port of a node."""
+        return self._call(self._forward(host, port))
+
+    def release(self) -> None:
+        """Let the scenario end. Nothing may follow, because the next one would read it."""
+        self._call(self._stop_forwarding())
+        self.send("release")
+
+    def close(self) -> None:
+        self.other_end.close()
+        self._call(self._stop_forwarding())
+        self._call(self._tunnel.close())
+        self._reading.result()
+        self._loop.call_soon_threadsafe(self._loop.stop)
+        self._thread.join()
+        self._loop.close()
+
+    def _call(self, work: Coroutine[Any, Any, T]) -> T:
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result()
+
+    async def _read(self) -> None:
+        try:
+            while message := await self._tunnel.receive():
+                if message.kind == "nodes":
+                    self._follow(message.fields["nodes"])
+                self.inbox.put(message)
+        finally:
+            self.inbox.put(Message("released", {}, b""))
+
+    def _follow(self, nodes: list[HeldNode]) -> None:
+        self._up = {each["host"] for each in nodes if each["is_up"]}
+        for (host, _), port in self._ports.items():
+            port.follow(is_up=host in self._up)
+
+    async def _forward(self, host: str, port: int) -> int:
+        if (host, port) not in self._ports:
+            self._ports[host, port] = LoopbackPort(partial(self._open, host, port))
+            self._ports[host, port].follow(is_up=host in self._up)
+        return self._ports[host, port].number
+
+    def _open(self, host: str, port: int, peer: socket.socket) -> None:
+        async def accepted() -> socket.socket:
+            return peer
+
+        number = next(self._numbers)
+        self._tunnel.send("open", number=number, host=host, port=port)
+        self._tunnel.attach(number, accepted)
+
+    async def _stop_forwarding(self) -> None:
+        while self._ports:
+            self._ports.popitem()[1].close()
+        await self._tunnel.reset_all()

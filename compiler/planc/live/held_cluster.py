@@ -1,0 +1,142 @@
+"""The handle of a held cluster, with its addresses and the execution of statements."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from pathlib import Path
+from queue import Empty
+from typing import Any
+
+from planc.errors import UsageError, suggestion
+from planc.live.channel import Channel
+from planc.live.loopback_port import LOOPBACK
+from planc.live.statement_compiler import CompileError, StatementCompiler
+from planc_runtime.remote.protocol import Message
+from planc_runtime.remote.tunnel import HeldNode
+from planc_vocabulary.port_selection import port_number
+
+POLL = 0.05
+
+
+class Released(Exception):
+    """The cluster is no longer held, because of an interrupt or the end of its session."""
+
+
+class HeldCluster:
+    compiler: StatementCompiler
+
+    def __init__(self, channel: Channel, reports: Path, *, is_remote: bool) -> None:
+        self._channel, self._reports, self._is_remote = channel, reports, is_remote
+        self.scenario: dict[str, str] = {}
+        """The fields of the message `held`, once it has arrived."""
+        self.nodes: list[HeldNode] = []
+        self.logs: list[tuple[str, str]] = []
+        """Hosts with pieces of their logs. The user removes what it has handled."""
+        self.exits: list[tuple[str, str]] = []
+        """The same for exits, each with the part of the plan that allows it, if any."""
+        self.on_news: Callable[[], None] = lambda: None
+        self.is_interrupted = False
+        """A signal handler or another thread may set this."""
+        self.has_ended = False
+
+    def execute(self, number: int, text: str, *, must_last: bool = False) -> list[str]:
+        """Run statements under a new number, and return their problems."""
+        text = text.replace("\r\n", "\n").strip()
+        try:
+            code, clusters = self.compiler.compile(text)
+        except CompileError as error:
+            return [str(error)]
+        problems = self._request(
+            "execute", number=number, code=code, clusters=clusters, must_last=must_last
+        )
+        if not problems:
+            self.compiler.earlier[text] = None
+        return problems
+
+    def undo(self, numbers: Iterable[int]) -> list[str]:
+        return self._request("undo", numbers=list(numbers))
+
+    def check(self, numbers: Iterable[int]) -> list[str]:
+        """Undo some statements, conclude `always` and `never`, and forget all variables."""
+        self.compiler.earlier.clear()
+        return self._request("check", numbers=list(numbers))
+
+    def label(self, node: HeldNode) -> str:
+        """Return the name by which a statement refers to a node."""
+        is_unique = sum(each["name"] == node["name"] for each in self.nodes) == 1
+        return node["name"] if is_unique else f"{node['cluster']}.{node['name']}"
+
+    def on_host(self, host: str) -> HeldNode:
+        return next(each for each in self.nodes if each["host"] == host)
+
+    def find(self, name: str) -> HeldNode:
+        """Return a node, or the only node of a cluster. Raises UsageError."""
+        found = [e for e in self.nodes if name in (e["name"], f"{e['cluster']}.{e['name']}")]
+        found = found or [each for each in self.nodes if each["cluster"] == name]
+        if len(found) == 1:
+            return found[0]
+        labels = [self.label(each) for each in found or self.nodes]
+        choice = f"write one of {', '.join(labels)}"
+        if found:
+            raise UsageError(f"`{name}` names {len(found)} nodes", choice)
+        known = [*labels, *(each["cluster"] for each in self.nodes)]
+        raise UsageError(f"there is no node `{name}`", suggestion(name, known, choice))
+
+    def url(self, node: HeldNode, port: str | None) -> str:
+        """Return the URL of a port, by default the first. Raises UsageError."""
+        number = port_number(node["ports"], port)
+        if number is None or not 0 < number < 2**16:
+            raise UsageError(
+                f"{self.label(node)} has no port" + (f" `{port}`" if port else ""),
+                f"it has {', '.join(node['ports'])}" if node["ports"] else "give the port's number",
+            )
+        scheme = "https" if number in node["tls"] else "http"
+        return f"{scheme}://{LOOPBACK}:{self._channel.forward(node['host'], number)}"
+
+    def log_of(self, node: HeldNode) -> Path:
+        return self._reports / node["log"]
+
+    def poll(self, timeout: float = 0.0) -> Message | None:
+        """Handle the messages that have arrived, up to a reply. Raises Released."""
+        with suppress(Empty):
+            for _ in range(max(1, self._channel.inbox.qsize())):
+                if self.is_interrupted or self.has_ended:
+                    raise Released
+                if (message := self._channel.inbox.get(timeout=timeout)).kind == "reply":
+                    return message
+                self._apply(message.kind, message.fields)
+                self.on_news()
+        return None
+
+    def release(self) -> None:
+        self._channel.release()
+
+    def _request(self, kind: str, **fields: object) -> list[str]:
+        self._channel.send(kind, **fields)
+        while (reply := self.poll(POLL)) is None:
+            pass
+        return list(reply.fields["problems"])
+
+    def _apply(self, kind: str, fields: dict[str, Any]) -> None:
+        match kind:
+            case "held":
+                self.scenario = fields
+            case "nodes":
+                self.nodes = fields["nodes"]
+            case "log":
+                self.logs.append((fields["host"], fields["text"]))
+                if self._is_remote:
+                    self._copy_log(self.on_host(fields["host"]), fields["text"])
+            case "exited":
+                self.exits.append((fields["text"], fields["cause"]))
+            case "released":
+                self.has_ended = True
+
+    def _copy_log(self, node: HeldNode, text: str) -> None:
+        """A runner sends its files only at the end. It runs the plan's code, and is not trusted."""
+        if (path := self.log_of(node).resolve()).is_relative_to(self._reports.resolve()):
+            with suppress(OSError):
+                path.parent.mkdir(parents=True, exist_ok=True)
+                with path.open("a", encoding="utf-8", newline="") as file:
+                    file.write(text)

@@ -1,0 +1,161 @@
+"""Compiler of typed statements, which it analyses as the next lines of a scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from planc import model as m
+from planc.analysis.scenario_dependencies import dependencies_of
+from planc.cache import Inputs
+from planc.diagnostics import Diagnostic, Diagnostics, Severity
+from planc.diagnostics.render import render
+from planc.emit.increments import Increments
+from planc.emit.python_names import name_all
+from planc.errors import UsageError, suggestion
+from planc.pipeline.build import Build
+from planc.pipeline.project_diagnostics import code_of
+from planc.source import SourceFile, Span
+from planc.source.load import decode
+from planc.syntax import nodes as n
+
+_TYPED = "<statement>"
+
+
+class CompileError(Exception):
+    """Its text is the rendered diagnostics."""
+
+
+class _EditedBuild(Build):
+    def __init__(self, inputs: Inputs, path: str, text: str) -> None:
+        self._edited = decode(text.encode(errors="replace"), path)
+        super().__init__(inputs, None)
+
+    def source(self, path: str) -> SourceFile:
+        return self._edited if path == self._edited.path else super().source(path)
+
+
+class PlanSnapshot:
+    """A plan or a library as it was read once. Raises CompileError."""
+
+    def __init__(self, root: Path, path: str) -> None:
+        self.path = path
+        self.inputs = Inputs(str(root))
+        self._build = build = Build(self.inputs, None)
+        self.model = build.analyzer.plan(path)
+        _raise_errors(build, build.diagnostics(path))
+        self._text, self._tree = build.source(path).text, build.project.load(path).tree
+        self._scenarios = [each for each in self._tree.declarations if isinstance(each, n.Scenario)]
+
+    def continuing(self, function: str) -> StatementCompiler:
+        """Return the compiler for what follows the scenario with this test function."""
+        tests = name_all(self.model)[1] if self.model else ()
+        if function not in tests:
+            raise CompileError(f"error: `{self.path}` no longer has this scenario")
+        span = self._scenarios[tests.index(function)].span
+        return self._compiler(self._text[span.start : span.end].removesuffix("}"))
+
+    def starting(self, clusters: Sequence[str]) -> StatementCompiler:
+        """Return the compiler for a scenario that starts some clusters, by default all."""
+        symbols = self._build.analyzer.files[self.path]
+        if not (known := symbols.of_kind("cluster")):
+            raise UsageError(
+                f"`{self.path}` has no cluster outside its scenarios",
+                "declare one: cluster NAME { nodes 1 of SERVICE }",
+            )
+        for name in clusters:
+            if name not in known:
+                advice = suggestion(name, known, f"it has {', '.join(known)}")
+                raise UsageError(f"`{self.path}` has no cluster `{name}`", advice)
+        names = clusters or [each.name for each in symbols.clusters] or known
+        # A scenario starts the clusters that it mentions.
+        lines = (f"wait until count(nodes({name})) >= 0 within 60s\n" for name in names)
+        return self._compiler('scenario "up" {\n' + "".join(lines))
+
+    def _compiler(self, scenario: str) -> StatementCompiler:
+        text, header = self._text, self._tree.header
+        for span in reversed([each.span for each in self._scenarios]):
+            # The declarations keep their lines.
+            text = text[: span.start] + "\n" * (span.end_line - span.line) + text[span.end :]
+        if header is not None and header.kind == "library":
+            text = f"{text[: header.span.start]}plan {text[header.title.span.start :]}"
+        return StatementCompiler(self, f"{text}\n{scenario}\n")
+
+
+class StatementCompiler:
+    def __init__(self, snapshot: PlanSnapshot, opening: str) -> None:
+        """`opening` is a plan without the closing brace of its only scenario."""
+        self._inputs, self._path, self._opening = snapshot.inputs, snapshot.path, opening
+        self.earlier: dict[str, None] = {}
+        """The statements that have run, whose variables, marks and loads later ones may use."""
+        self.plan = self._analyse(opening, "")[1]
+        self._increments = Increments(self._path, self.plan.scenarios[0])
+
+    def compile(self, text: str) -> tuple[str, dict[str, str]]:
+        """Return the code, and its variables that name clusters. Raises CompileError."""
+        before = self._opening + "".join(f"{each}\n" for each in self.earlier)
+        build, plan = self._analyse(before, text)
+        scenario, started = plan.scenarios[0], self.plan.scenarios[0]
+        body = tuple(each for each in scenario.body if each.span.start >= len(before))
+        for key in (*scenario.clusters, *scenario.mocks):
+            if key not in (*started.clusters, *started.mocks):
+                message = f"`{plan.declaration(key).name}` was not started"
+                help = "name only the clusters that are up, and the mocks that they use"
+                error = Diagnostic(code_of("which-cluster"), message, body[0].span, help=help)
+                _raise_errors(build, [error], _Typed(self._path, len(before), text))
+        declared = {each.key: each for each in (*plan.declarations, *scenario.own_clusters)}
+        needed = dependencies_of(m.references(body), build.analyzer.registry)
+        code = self._increments.emit([declared[e.key] for e in needed if e.key in declared], body)
+        return code, self._increments.clusters
+
+    def _analyse(self, before: str, text: str) -> tuple[Build, m.Plan]:
+        build = _EditedBuild(self._inputs, self._path, f"{before}{text}\n}}\n")
+        plan, typed = build.analyzer.plan(self._path), _Typed(self._path, len(before), text)
+        # A held cluster has no timeout.
+        found = [e for e in build.diagnostics(self._path) if e.code != code_of("timeout-too-short")]
+        _raise_errors(build, found, typed)
+        _raise_errors(build, _misplaced(build.project.load(self._path).tree, len(before)), typed)
+        assert plan is not None
+        return build, plan
+
+
+def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:
+    scenario = next(each for each in tree.declarations if isinstance(each, n.Scenario))
+    settings = (
+        e for e in scenario.body if not isinstance(e, n.Statement) or isinstance(e, n.Abort)
+    )
+    message = "this line is not allowed on a cluster that is already up"
+    return [
+        Diagnostic(code_of("misplaced-step"), message, each.span, help="write it in the plan")
+        for each in (*settings, *tree.declarations)
+        if each.span.start >= start
+    ]
+
+
+class _Typed:
+    """The typed text as a file of its own, in which diagnostics are shown."""
+
+    def __init__(self, path: str, start: int, text: str) -> None:
+        self._path, self._start = path, start
+        self.source = SourceFile(_TYPED, text)
+
+    def relocated(self, found: Diagnostic) -> Diagnostic:
+        if found.span.path != self._path or found.span.start < self._start:
+            return found
+        fix = tuple(replace(each, span=self._span(each.span)) for each in found.fix)
+        return replace(found, span=self._span(found.span), fix=fix, related=())
+
+    def _span(self, span: Span) -> Span:
+        length = len(self.source.text)
+        start, end = (min(max(each - self._start, 0), length) for each in (span.start, span.end))
+        return self.source.span(start, end)
+
+
+def _raise_errors(build: Build, found: Sequence[Diagnostic], typed: _Typed | None = None) -> None:
+    if errors := [each for each in found if each.severity is Severity.ERROR]:
+        paths = {e.span.path for e in errors} | {r.span.path for e in errors for r in e.related}
+        sources = {path: build.source(path) for path in paths}
+        if typed is not None:
+            errors, sources[_TYPED] = [*map(typed.relocated, errors)], typed.source
+        raise CompileError(render(Diagnostics(errors), sources).rstrip())

@@ -1,0 +1,1 @@
+"""A cluster that stays up after its scenario, and obeys the command that started the session."""

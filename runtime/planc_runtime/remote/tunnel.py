@@ -1,0 +1,153 @@
+"""The channel between a command and a held cluster, which carries messages and TCP connections.
+
+It is one byte stream, so it needs no route into the test network, and passes through the connection
+to a runner. Only the command opens connections. The messages are those of `protocol`:
+
+    to the cluster:    execute, undo, check, open, release
+    from the cluster:  held, nodes, log, exited, reply, released
+    in both ways:      data, ack, eof, reset
+"""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import struct
+import sys
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TypedDict
+
+from planc_runtime.remote import protocol
+
+CHUNK = 64 * 1024
+MESSAGE_LIMIT = 2**26
+_WINDOW = 16
+"""The unacknowledged chunks of a connection. One that stalls must not block the others."""
+_SYN_TIMEOUT = 1.0
+_LAST_DATA_TIMEOUT = 1.0
+_NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
+
+Connect = Callable[[], Awaitable[socket.socket]]
+
+
+class HeldNode(TypedDict):
+    host: str
+    """Its name in the test network, which is unique."""
+    name: str
+    cluster: str
+    ports: dict[str, int]
+    tls: list[int]
+    is_up: bool
+    pid: int | None
+    log: str
+    """The path of its log from the report directory."""
+
+
+@dataclass
+class _Stream:
+    inbox: asyncio.Queue[protocol.Message] = field(default_factory=asyncio.Queue)
+    window: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_WINDOW))
+    has_ended: bool = False
+    """Whether the other side has sent all that it will."""
+
+
+class Tunnel:
+    """One end of the channel."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader, self._writer = reader, writer
+        self._streams: dict[int, _Stream] = {}
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    @classmethod
+    async def over(cls, channel: socket.socket) -> Tunnel:
+        return cls(*await asyncio.open_connection(sock=channel, limit=MESSAGE_LIMIT))
+
+    def send(self, kind: str, payload: bytes = b"", /, **fields: object) -> None:
+        if not self._writer.is_closing():
+            self._writer.write(protocol.encode(kind, payload, **fields))
+
+    async def receive(self) -> protocol.Message | None:
+        """Return the next message that belongs to no connection, or None at the end."""
+        while (message := await protocol.receive(self._reader)) and "stream" in message.fields:
+            if (stream := self._streams.get(message.fields["stream"])) is None:
+                continue
+            if message.kind == "ack":
+                stream.window.release()
+            else:
+                stream.has_ended = message.kind != "data"
+                stream.inbox.put_nowait(message)
+        return message
+
+    def attach(self, number: int, connect: Connect) -> None:
+        """Join a non-blocking socket with the one that has this number at the other end."""
+        stream = self._streams[number] = _Stream()
+        task = asyncio.create_task(self._relay(number, stream, connect))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+
+    async def reset_all(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    async def close(self) -> None:
+        await self.reset_all()
+        self._writer.close()
+        with suppress(OSError):
+            await self._writer.wait_closed()
+
+    async def _relay(self, number: int, stream: _Stream, connect: Connect) -> None:
+        now = asyncio.get_running_loop().time
+        began = now()
+        try:
+            with await connect() as peer:
+                # A client that gave up during a fault would never have sent its request.
+                if stream.has_ended and now() - began >= _SYN_TIMEOUT:
+                    raise ConnectionAbortedError
+                await self._exchange(number, stream, peer)
+        except* OSError:
+            self.send("reset", stream=number)
+        finally:
+            del self._streams[number]
+
+    async def _exchange(self, number: int, stream: _Stream, peer: socket.socket) -> None:
+        try:
+            peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            async with asyncio.TaskGroup() as group:
+                reading = group.create_task(self._read(number, stream, peer))
+                writing = group.create_task(self._write(number, stream, peer, reading))
+                await asyncio.wait([writing])
+                # A reset can still follow the end of the data.
+                late = group.create_task(self._write(number, stream, peer, reading))
+                await asyncio.wait([reading])
+                late.cancel()
+        except BaseException:
+            # An orderly close would make a truncated reply look complete.
+            with suppress(OSError):
+                peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+            raise
+
+    async def _read(self, number: int, stream: _Stream, peer: socket.socket) -> None:
+        while data := await asyncio.get_running_loop().sock_recv(peer, CHUNK):
+            await stream.window.acquire()
+            self.send("data", data, stream=number)
+        self.send("eof", stream=number)
+
+    async def _write(
+        self, number: int, stream: _Stream, peer: socket.socket, reading: asyncio.Task[None]
+    ) -> None:
+        while (message := await stream.inbox.get()).kind == "data":
+            try:
+                await asyncio.get_running_loop().sock_sendall(peer, message.payload)
+            except OSError:
+                # A server may have replied before it closed, as to a request that is too large.
+                await asyncio.wait([reading], timeout=_LAST_DATA_TIMEOUT)
+                raise
+            self.send("ack", stream=number)
+        if message.kind == "reset":
+            raise ConnectionResetError
+        with suppress(OSError):  # The reader notices a broken connection.
+            peer.shutdown(socket.SHUT_WR)

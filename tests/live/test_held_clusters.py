@@ -1,0 +1,104 @@
+"""`planc up`, `planc run --hold` and the fixture, on real processes."""
+
+import json
+import os
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+from contextlib import contextmanager
+from pathlib import Path
+from xml.etree import ElementTree
+
+import httpx
+import pytest
+
+pytestmark = pytest.mark.system
+
+
+@pytest.fixture
+def project(tmp_path):
+    return shutil.copytree(Path(__file__).parent / "project", tmp_path / "project")
+
+
+@contextmanager
+def planc(project, *arguments):
+    command, pipe = [sys.executable, "-m", "planc", *arguments], subprocess.PIPE
+    with subprocess.Popen(command, cwd=project, stdin=pipe, stdout=pipe, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def expect(process, pattern, after=None):
+    if after:
+        print(after, file=process.stdin, flush=True)
+    for line in process.stdout:
+        print(line, end="")
+        if found := re.search(pattern, line):
+            return found
+    pytest.fail(f"the command ended without printing {pattern}")
+
+
+def test_up_survives_typos_and_the_end_of_its_input_and_leaves_nothing(project):
+    with planc(project, "up", "plans/shop.plan") as up:
+        url, port, pid, log = expect(up, r"^api  (\S+:(\d+))  pid (\d+)  (\S+)").groups()
+        assert httpx.get(f"{url}/marked", trust_env=False).text == pid
+        expect(up, r"^api \| .*/marked")
+        assert "/marked" in (project / log).read_text()
+        expect(up, "no name `apj`", after="crash apj")
+        expect(up, "^ok: crash", after="crash api")
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.1", port))
+        up.stdin.write("repeat 1 times {\n heal\n}")
+        up.stdin.close()
+        expect(up, "^ok: repeat")
+        node = os.pidfd_open(int(httpx.get(url, trust_env=False).text))
+    assert select.select([node], [], [], 120)[0]
+    os.close(node)
+
+
+def test_each_failed_scenario_is_held_and_keeps_its_verdict(project):
+    with (project / "plans/shop.plan").open("a") as plan:
+        plan.write("""
+            scenario "has {size}" for size in [1, 2] {
+              cluster own { nodes size of web }
+              expect count(nodes(own)) == 0
+            }""")
+    with planc(project, "run", "--on", "local", "--hold") as run:
+        for size in (1, 2):
+            expect(run, f"^failed: has {size}", after="exit" * (size > 1))
+            url, pid = expect(run, r"^n1  (\S+)  pid (\d+)").groups()
+            assert httpx.get(url, trust_env=False).text == pid
+            assert expect(run, "^(ok|failed|error)", after=f"expect size == {size}")[0] == "ok"
+            expect(run, "^ok: crash", after="crash n1")
+        run.send_signal(signal.SIGINT)
+        expect(run, "2 failed")
+        assert run.wait() == 1
+    stored = [json.loads(e.read_text()) for e in project.glob("reports/*/scenarios/*/summary.json")]
+    assert [(len(each["expectations"]), each["faults"]) for each in stored] == [(1, [])] * 2
+
+
+def test_the_fixture_judges_a_users_tests(project):
+    command = [sys.executable, "-m", "pytest", "user_tests.py", "--junitxml=out.xml"]
+    command += ["--planc-coverage", f"--basetemp={project.parent / 'tmp'}"]
+    output = subprocess.run(command, cwd=project, capture_output=True, text=True).stdout
+    cases = list(ElementTree.parse(project / "out.xml").iter("testcase"))
+    failures = {case.get("name"): each.get("message") for case in cases for each in case}
+    reasons = {
+        "test_wrong_idle": "had no effect",
+        "test_wrong_duration": "ended before the block began",
+        "test_wrong_unentered": "was never injected",
+        "test_wrong_typo": "no name `apj`",
+        "test_wrong_expectation": '"other"',
+        "test_wrong_exit": "exit status 7",
+    }
+    assert (len(cases), failures.keys()) == (13, reasons.keys()), output
+    assert all(text in failures[name] for name, text in reasons.items()), output
+    assert re.search(r"Captured log of api in shop -+\n.*GET /", output)
+    lines = ElementTree.parse(project / "reports/.fixtures/coverage/coverage.xml")
+    assert lines.find(".//class[@filename='plans/server.py']//line[@number='9']").get("hits") != "0"
