@@ -1,6 +1,6 @@
 # These two commands do all set-up on a host that has only Python 3.11 or later:
 #   make run    runs example plans on the simulator, on a real three-node etcd and, with Go, on a Go server
-#   make test   runs the unit tests and one scenario on a real server
+#   make test   runs the fast unit tests and one scenario on a real server
 PYTHON ?= python3
 VENV   ?= .venv
 BIN    := $(VENV)/bin
@@ -12,7 +12,7 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run run-go suite test test-slow test-all coverage check types lint docs renew clean
+.PHONY: run run-go suite test test-slow test-all bytecode interpreters coverage check types lint docs renew clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
@@ -35,13 +35,20 @@ PYTEST := pytest -n 3 --dist worksteal --durations 10 -rfER $(TESTS)
 FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 
-test: SELECTION := -m "$(FAST)"
+test: SELECTION := --fast -m "$(FAST)"
 test: export PLANC_SAME_EXAMPLES ?= 1
 test-slow: SELECTION := -m "$(SLOW)"
-# The sources are compiled once, and not by each process that a test starts.
-test test-slow test-all: $(VENV)/.for-test
-	$(BIN)/python -m compileall -q compiler grammar runtime
+test test-slow test-all: bytecode
 	$(BIN)/python -m $(PYTEST) $(SELECTION)
+
+# The sources and pytest's plug-ins are compiled once, and not by each process that a test starts.
+unexport PYTHONDONTWRITEBYTECODE
+bytecode: $(VENV)/.for-test
+	$(BIN)/python -m compileall -q -j 0 compiler grammar runtime
+
+# The demo, from a wheel, on the other supported versions of Python.
+interpreters: $(VENV)/.for-test
+	.ci/interpreters --demo 3.12 3.13 3.14 3.15
 
 # Coverage is a separate target, because it nearly doubles the CPU time.
 coverage: $(VENV)/.for-test

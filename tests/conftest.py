@@ -13,7 +13,8 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from planc_vocabulary.platform_support import host_system
-from support import host_overload, portable_tests
+from planc_vocabulary.startup_tuning import postpone_collections, resume_collections
+from support import fast_selection, host_overload, portable_tests, sampling
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -41,6 +42,11 @@ OURS_ALONE = (
 )
 
 
+def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    pluginmanager.register(sampling)
+    pluginmanager.register(fast_selection)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
     """Silence pytest-asyncio's request for a setting. It is installed as a dependency of
@@ -59,6 +65,12 @@ def pytest_configure(config: pytest.Config) -> None:
     # .ci/interpreters runs some tests without the extra `test`.
     if config.pluginmanager.hasplugin("rerunfailures"):
         config.pluginmanager.register(host_overload)
+
+
+def pytest_collectstart(collector: pytest.Collector) -> None:
+    """A full garbage collection scans every test and module, so tune it as planc's sessions do."""
+    if isinstance(collector, pytest.Session):
+        postpone_collections()
 
 
 def pytest_ignore_collect(collection_path: Path) -> bool | None:
@@ -91,6 +103,7 @@ def pytest_collection_finish() -> None:
     from planc_runtime.report.html import compile_templates
 
     compile_templates()
+    resume_collections()
     sys.dont_write_bytecode = True
 
 

@@ -9,7 +9,7 @@ import pytest
 from planc_runtime.engine.overload.cpu_waits import ADVICE
 
 TESTS = f"""
-import pytest
+import json, os, pytest
 
 pytestmark = pytest.mark.system
 attempts = []
@@ -18,18 +18,26 @@ def first(name):
     attempts.append(name)
     return attempts.count(name) == 1
 
+def report(folder, time, verdict, kind):
+    file = folder / f"scenarios/{{time}}/summary.json"
+    file.parent.mkdir(parents=True)
+    file.write_text(json.dumps(dict(verdict=verdict, reasons=[dict(kind=kind)], expectations=[])))
+    os.utime(file, (time, time))
+
 def test_busy_once():
     assert not first("message"), {ADVICE!r}
 
 def test_busy_once_in_the_report(tmp_path):
     if first("report"):
-        (tmp_path / "junit.xml").write_text({ADVICE!r})
+        report(tmp_path, 1, "inconclusive", "overload")
         assert False
 
 def test_always_busy():
     assert False, {ADVICE!r}
 
-def test_wrong_once():
+def test_wrong_once(tmp_path):
+    report(tmp_path, 1, "inconclusive", "overload")
+    report(tmp_path, 2, "failed", "check")
     assert not first("wrong"), "the verdict is wrong"
 """
 

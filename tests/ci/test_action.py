@@ -68,7 +68,6 @@ def test_every_input_is_used_and_every_output_is_made() -> None:
         assert f'echo "{name}=' in RUNS[step]
 
 
-@pytest.mark.nightly
 def test_a_clean_project(action: Action) -> None:
     for name in ("check", "drift", "lint", "diff"):
         step = action.run(name)
@@ -155,7 +154,6 @@ def test_a_missing_base_is_reported(action: Action) -> None:
     assert "comment" not in step.outputs
 
 
-@pytest.mark.nightly
 def test_a_run_leaves_reports_and_a_summary(action: Action) -> None:
     action.inputs = {"on": "sim", "paths": "plans/small.plan", "arguments": "--seed 7"}
     step = action.run("run")

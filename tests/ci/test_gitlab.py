@@ -64,7 +64,6 @@ def test_a_merge_request_is_compared(repository: Path, tmp_path: Path) -> None:
     assert "weaker" in done.stdout
 
 
-@pytest.mark.nightly
 def test_a_run_leaves_junit(repository: Path) -> None:
     done = run_job("planc:run", repository, PLANC_ON="sim")
     assert done.returncode == 0, done.stdout + done.stderr

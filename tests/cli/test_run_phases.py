@@ -14,6 +14,7 @@ from planc.runner import phased_execution as phased
 from planc.runner.phased_execution import check_phases, expressions
 from planc.runner.request import RunRequest
 from planc.runner.result import RunProgress, RunResult
+from planc_runtime.results.manifest import OmittedScenario, RunManifest, write_manifest
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import GateVerdict
 
@@ -85,13 +86,13 @@ def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any], proje
 )
 def test_results_other_than_failures_that_end_a_run(
     tmp_path: Path,
-    monkeypatch: pytest.MonkeyPatch,
     verdict: str,
     status: int,
     extra: list[str],
     begun: int,
 ) -> None:
-    monkeypatch.setattr(phased, "_remaining", lambda _: 1)
+    waiting = OmittedScenario(plan="p", title="later", because="its phase has not begun")
+    write_manifest(tmp_path, RunManifest(did_not_run=[waiting]))
     outcome = ScenarioResult("m.py::test_a", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
     phase = RunResult(
         status, RunProgress(1, outcomes=[outcome], finished=True), 0.1, interrupted=False

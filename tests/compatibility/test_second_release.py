@@ -95,7 +95,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
     [stored] = corpus.iterdir()
     content = stored.read_bytes()
 
-    options = ("--runs", "1", "--seed", "2", "-n", "1", "--corpus", str(corpus))
+    options = ("--random", "--runs", "1", "--seed", "2", "-n", "1", "--corpus", str(corpus))
     done = planc(project, "hunt", "plans/starter/large.plan", *options)
 
     assert "2 hunts" in done.stdout + done.stderr

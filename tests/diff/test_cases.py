@@ -62,6 +62,7 @@ def test_the_reverse_diff_swaps_weaker_and_stronger(name: str) -> None:
     assert changes(forwards, mirrored=True) == changes(backwards, mirrored=False)
 
 
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.parametrize("side", SIDES)
 def test_nothing_differs_from_itself(name: str, side: str, tmp_path: Path) -> None:

@@ -100,6 +100,7 @@ def real() -> Snapshot:
     return snapshot(str(REPOSITORY), [path.as_posix() for path in plans])
 
 
+@pytest.mark.process
 @QUICK
 @given(st.data())
 def test_any_two_real_plans_are_each_others_mirror(data: st.DataObject) -> None:

@@ -25,14 +25,8 @@ STORIES = {
     for page, blocks in pages().items()
     if any(block.language == "console" and block.is_run for block in blocks)
 }
-SLOW = {
-    "docs/mutation.md",
-    "docs/tutorial.md",
-    "docs/how-to/come-from-another-tool.md",
-    "docs/how-to/test-a-compose-stack.md",
-    "docs/how-to/test-a-go-server.md",
-    "docs/how-to/test-a-running-system.md",
-}
+SLOW = {"docs/mutation.md"}
+"""The tutorial runs `planc mutate` too."""
 ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}
 """Pages that tests/kubernetes runs, because they must reach no cluster other than its own."""
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}

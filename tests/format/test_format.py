@@ -58,6 +58,7 @@ def test_comments_can_follow_any_line(sample: Path, data: st.DataObject) -> None
     check_format("\n".join(lines))
 
 
+@pytest.mark.sampled(40)
 @pytest.mark.parametrize("file", [*SAMPLES, *PLANS], ids=lambda file: file.name)
 def test_plans_keep_their_meaning(file: Path) -> None:
     check_format(file.read_text("utf-8"))

@@ -29,6 +29,7 @@ def test_statements_parse_in_a_scenario(text: str) -> None:
     assert found == [], (found[0].message, found[0].span, text)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("table", "key"),
     [

@@ -82,6 +82,7 @@ BALANCED = {
 }
 
 
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize("check", BALANCED.values(), ids=BALANCED)
 @pytest.mark.parametrize("period", [2, 3, 5])
 def test_a_source_that_alternates_fails_unless_it_catches_up(run, check, period):

@@ -72,6 +72,7 @@ def overlaps(requests, slack):
     )
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("seed", range(9))
 def test_a_measure_is_what_the_server_answered(tmp_path, seed):
     behaviour = ("sheds", "flaky", "serial")[seed % 3]
@@ -86,6 +87,7 @@ def test_a_measure_is_what_the_server_answered(tmp_path, seed):
     assert max(served) <= latency <= max(served) + 0.005
 
 
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize("seed", range(12))
 def test_each_run_sends_the_declared_number_and_mix(tmp_path, seed):
     rng = Random(seed)
@@ -129,6 +131,7 @@ def test_clumps_keep_the_rate_of_clients_that_think(tmp_path, seed):
     assert len(logs["stress"]) == pytest.approx(len(logs["declared"]), rel=0.05)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", range(len(MEASURES)))
 def test_a_measure_and_a_name_keep_the_stress_run_and_its_failures(tmp_path, seed):
     behaviour, load = ("records_late", "mixes_bodies")[seed % 2], drawn_load(Random(seed))
@@ -145,6 +148,7 @@ def test_a_measure_and_a_name_keep_the_stress_run_and_its_failures(tmp_path, see
     assert str(renamed.logs).replace("latency", "traffic") == str(plain.logs)
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("seed", range(8))
 def test_reach_counts_what_the_server_saw(tmp_path, seed):
     stress = ("on", "off")[seed % 2]

@@ -22,6 +22,20 @@ MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""
 
 
+def comparisons(family, behaviour, project, whole):
+    """Run the cells of a behaviour. Unless `whole`, stop at the first that catches its defect."""
+    for cell in cells(family, behaviour, SEED, 1 if family.name in LARGE else SHAPES):
+        found = compare(cell, project)
+        yield from found
+        if not whole and {each.result for each in found if each.truth is Truth.BROKEN} == {
+            "failed"
+        }:
+            return
+
+
+@pytest.mark.parametrize(
+    "whole", [False, pytest.param(True, marks=pytest.mark.nightly)], ids=["until caught", "whole"]
+)
 @pytest.mark.parametrize(
     "family",
     [
@@ -29,16 +43,16 @@ MOST_INCONCLUSIVE = 1 / 3
         for name, family in FAMILIES.items()
     ],
 )
-def test_no_verdict_contradicts_the_truth(family, tmp_path):
-    shapes = 1 if family.name in LARGE else SHAPES
+def test_no_verdict_contradicts_the_truth(family, whole, tmp_path):
+    # One defect of each family always runs whole, which tries an expectation by itself.
+    first = next((name for name, each in family.behaviours.items() if each.breaks), None)
     found = {
-        behaviour: [
-            each
-            for cell in cells(family, behaviour, SEED, shapes)
-            for each in compare(cell, tmp_path)
-        ]
+        behaviour: list(comparisons(family, behaviour, tmp_path, whole or behaviour == first))
         for behaviour in family.behaviours
     }
+    if not whole and not is_mostly_conclusive(found):
+        # Stopping early leaves out mostly conclusive cells, so only all cells can decide this.
+        found = {each: list(comparisons(family, each, tmp_path, True)) for each in found}
 
     assert [str(each) for results in found.values() for each in results if each.wrong] == []
     broken = {
@@ -47,8 +61,12 @@ def test_no_verdict_contradicts_the_truth(family, tmp_path):
         if family.behaviours[behaviour].breaks
     }
     assert [behaviour for behaviour, results in broken.items() if not results] == []
-    verdicts = [result for results in broken.values() for result in results]
-    assert verdicts.count("inconclusive") <= MOST_INCONCLUSIVE * len(verdicts)
+    assert is_mostly_conclusive(found)
+
+
+def is_mostly_conclusive(found):
+    verdicts = [e.result for results in found.values() for e in results if e.truth is Truth.BROKEN]
+    return verdicts.count("inconclusive") <= MOST_INCONCLUSIVE * len(verdicts)
 
 
 def words_of(family, text):

@@ -7,6 +7,7 @@ import json
 import re
 import subprocess
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,11 @@ UNSAFE = {
     "redis": ("appendfsync", '"everysec"'),
     "valkey": ("appendfsync", '"everysec"'),
 }
+
+
+def cases(systems: Iterable[str]) -> list[object]:
+    """CI runs the starter of the lightest server."""
+    return [pytest.param(each, marks=[pytest.mark.nightly] * (each != "redis")) for each in systems]
 
 
 def run_starter(project: Path, system: str, *, unsafe: bool) -> subprocess.CompletedProcess[str]:
@@ -53,8 +59,7 @@ def test_the_setting_of_a_starter_has_an_unsafe_value_that_its_comment_names(sys
 
 
 @pytest.mark.system
-@pytest.mark.nightly
-@pytest.mark.parametrize("system", starters())
+@pytest.mark.parametrize("system", cases(starters()))
 def test_a_starter_passes(system: str, tmp_path: Path) -> None:
     done = run_starter(tmp_path, system, unsafe=False)
 
@@ -62,8 +67,7 @@ def test_a_starter_passes(system: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.system
-@pytest.mark.nightly
-@pytest.mark.parametrize("system", UNSAFE)
+@pytest.mark.parametrize("system", cases(UNSAFE))
 def test_a_starter_fails_with_the_unsafe_value(system: str, tmp_path: Path) -> None:
     done = run_starter(tmp_path, system, unsafe=True)
 

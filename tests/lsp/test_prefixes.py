@@ -18,13 +18,10 @@ from planc.lsp.signature_help import signature
 
 ROOT = Path(__file__).parents[2]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
-TRIED = [
-    pytest.param(path, id=path.stem, marks=[pytest.mark.nightly] if number % 9 else [])
-    for number, path in enumerate(PLANS)
-]
 
 
-@pytest.mark.parametrize("path", TRIED)
+@pytest.mark.sampled(5)
+@pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_every_prefix_gets_a_response(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     text = path.read_text("utf-8")

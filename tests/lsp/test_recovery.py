@@ -44,6 +44,7 @@ def outline(document: Document) -> dict[int, list[str]]:
     return found
 
 
+@pytest.mark.sampled(20)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_other_blocks_are_unaffected(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
@@ -72,6 +73,8 @@ def reported(project: Project, path: str, symbol: str) -> str:
     return found[0].partition("\n")[0]
 
 
+@pytest.mark.process
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize("path", MAIN[::2], ids=lambda path: path.stem)
 def test_errors_in_other_blocks_are_still_reported(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()

@@ -1,6 +1,6 @@
 """The suite plans/compose runs in containers that are built from this host's programs.
 
-The nightly job `compose` tries its planted bugs.
+The nightly step `compose` tries its planted bugs.
 """
 
 from __future__ import annotations
@@ -47,6 +47,7 @@ def test_the_plans_are_short_and_need_no_python() -> None:
     assert "python" not in text
 
 
+@pytest.mark.nightly
 @pytest.mark.system
 def test_the_healthy_stack_passes(stack: Path) -> None:
     output, verdicts = planc(stack, "run", "orders.plan")

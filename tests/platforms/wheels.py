@@ -1,6 +1,6 @@
 """Check that planc and its extras install on macOS (arm64) and Windows without a compiler.
 
-It asks the package index, so `.ci/nightly platforms` runs it, and no test does.
+It asks the package index, so `.ci/nightly wheels` runs it, and no test does.
 """
 
 from __future__ import annotations

@@ -1,12 +1,13 @@
 """The example requests for a FastAPI application pass that application's own validation."""
 
+import asyncio
 import datetime
 import uuid
 from enum import Enum
 from typing import Annotated, Literal
 
+import httpx
 from fastapi import Cookie, FastAPI, Header, Path, Query
-from fastapi.testclient import TestClient
 from pydantic import BaseModel, Field, HttpUrl
 
 from planc.scaffold.openapi_requests import read_api
@@ -59,9 +60,12 @@ def write(amounts: dict[str, int]) -> None: ...
 
 def test_the_application_accepts_every_request() -> None:
     api = read_api(Document(app.openapi()), "")
+    client = httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app")
 
     assert [each.name for each in api.requests] == ["create_order", "list_lines", "put_write"]
     for each in api.requests:
         body = each.json[0] if each.json else None
-        response = TestClient(app).request(each.method, each.path, headers=each.headers, json=body)
+        response = asyncio.run(
+            client.request(each.method, each.path, headers=each.headers, json=body)
+        )
         assert response.status_code == 200, response.text

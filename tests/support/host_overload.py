@@ -7,14 +7,18 @@ No other failure is repeated, so an intermittent wrong verdict still fails the t
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from planc_vocabulary.result_kinds import ResultKind
+
 REPEATS = 2
 _OVERLOAD = re.compile(r"less\s+busy\s+host|was\s+overloaded\s+for")
+"""For a failed assertion that quotes planc's output, where no kind is available."""
 
 
 class HostOverloaded(AssertionError):
@@ -34,15 +38,21 @@ def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
     try:
         return (yield)
     except (AssertionError, pytest.fail.Exception) as failure:
-        if any(map(_OVERLOAD.search, _evidence(item, failure))):
+        if _OVERLOAD.search(str(failure)) or _ended_overloaded(item):
             raise HostOverloaded(str(failure)) from failure
         raise
 
 
-def _evidence(item: pytest.Item, failure: BaseException) -> Iterator[str]:
-    """Yield the failure's message, and the JUnit reports of the runs that the test started."""
-    yield str(failure)
+def _ended_overloaded(item: pytest.Item) -> bool:
+    """Return whether overload may explain the test's last scenario that did not pass."""
     folder: Path | None = getattr(item, "funcargs", {}).get("tmp_path")
-    for report in folder.rglob("junit.xml") if folder else ():
-        if report.is_file():
-            yield report.read_text("utf-8", "replace")
+    files = filter(Path.is_file, folder.rglob("scenarios/*/summary.json")) if folder else ()
+    for file in sorted(files, key=lambda file: file.stat().st_mtime_ns, reverse=True):
+        try:
+            summary = json.loads(file.read_bytes())
+            if summary["verdict"] != "passed":
+                results = (*summary["reasons"], *summary["expectations"])
+                return any(each["kind"] == ResultKind.OVERLOAD for each in results)
+        except (ValueError, LookupError, TypeError):
+            continue  # Some tests write damaged reports, or those of earlier releases.
+    return False

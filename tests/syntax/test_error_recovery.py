@@ -116,6 +116,7 @@ def test_statements_nested_without_braces_are_refused() -> None:
     assert [each.code for each in found] == ["PLC0153"]
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("sign", ["]", '"', "{", "$ ", "a ", "'", "1 "])
 def test_megabytes_of_nonsense_end_soon(sign: str) -> None:
     for text in (sign * 300_000, f'plan "x"\n{sign}\n' * 50_000):

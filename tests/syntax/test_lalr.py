@@ -120,6 +120,7 @@ def outcome(parse: Callable[[Terminals], Any], terminals: Terminals) -> Any:
         return f"stopped at {rejected}"
 
 
+@pytest.mark.sampled(40)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_a_plan_gives_the_tree_that_lark_gives(path: Path) -> None:
     assert_same_result(terminals_of(path.read_text("utf-8")))

@@ -33,8 +33,7 @@ def test_the_stamp_matches_the_grammar() -> None:
 @pytest.mark.system
 def test_tree_sitter_generates_the_committed_parser(tmp_path: Path) -> None:
     if shutil.which("tree-sitter") is None:
-        assert STAMP.exists()  # the stamp is checked instead
-        return
+        pytest.skip("tree-sitter is not installed")
     shutil.copytree(TREE_SITTER, tmp_path / "plan")
     made = tmp_path / "plan/src/parser.c"
     made.unlink()

@@ -157,6 +157,7 @@ async def seen(
     return [each.replace(str(port), "PORT") for each in asked], rows
 
 
+@pytest.mark.sampled(26)
 @pytest.mark.parametrize("operation", [READ, WRITE, CAS], ids=lambda each: each.name)
 @pytest.mark.parametrize("answers", ANSWERS.values(), ids=ANSWERS)
 def test_the_fast_and_slow_paths_agree(operation: Operation, answers: list[bytes | None]) -> None:

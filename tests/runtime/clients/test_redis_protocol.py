@@ -49,7 +49,7 @@ async def by_redis_py(reply: bytes) -> Any:
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
     connection = redis.asyncio.Connection(
-        host="127.0.0.1", port=port, protocol=2, lib_name=None, lib_version=None,
+        host="127.0.0.1", port=port, protocol=2,
         decode_responses=True, encoding_errors="surrogateescape", driver_info=None,
     )  # fmt: skip
     try:

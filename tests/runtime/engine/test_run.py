@@ -101,8 +101,9 @@ def test_the_same_seed_gives_the_same_bytes_whatever_the_hash_seed(project: Any)
         folder = reports / "demo" / "tiny" / "scenarios" / "t"
         return (folder / "events.jsonl").read_bytes(), (folder / "history.jsonl").read_bytes()
 
-    assert run("1", "5", "a") == run("2", "5", "b")
-    assert run("1", "5", "a") != run("1", "6", "c")
+    first = run("1", "5", "a")
+    assert first == run("2", "5", "b")
+    assert first != run("1", "6", "c")
 
 
 def test_a_failed_step_ends_the_scenario_and_names_what_was_not_reached(play: Any) -> None:

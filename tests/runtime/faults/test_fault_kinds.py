@@ -84,6 +84,7 @@ def test_each_fault_is_applied_under_load_and_healed(play: Any, action: str) -> 
         assert fault.end <= 3.1
 
 
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize("action", EVERY.values(), ids=EVERY.keys())
 def test_outside_a_block_a_fault_blocks_for_its_duration(play: Any, action: str) -> None:
     summary = play(f"await s.wait(0.1)\nawait s.do({action})\nawait s.wait(0.1)")

@@ -52,6 +52,7 @@ def _end(victim: subprocess.Popen[bytes]) -> None:
         victim.stdout.close()
 
 
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize(
     "killed",
     [

@@ -120,6 +120,7 @@ def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
     assert state() == before
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("killed", ["test", "supervisor", "supervisor and test"])
 def test_no_process_is_left_after_a_kill(mode: str, killed: str, tmp_path: Path) -> None:
     command = [sys.executable, "-c", VICTIM, str(tmp_path)]
