@@ -22,6 +22,7 @@ _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MIN_OUTAGE, _MAX_OUTAGE = 2, 20
 _LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1000, 100
 """The milliseconds of load before a fault, and after it."""
+_CUT_AT, _CUT_LENGTH = 600, 1400
 _DEFAULT_TIMEOUT = 600
 _SECONDS_PER_FAULT = 20
 _KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
@@ -68,7 +69,9 @@ class StackPlan:
         self.cut = [each for each in self.restarted if each in self._busy | facts.lasting]
         # Without traffic, the isolation before the reset would have no effect.
         isolation, reset = incidents.RESET.blows
-        held = self._possible([replace(isolation, length=reset.at + 300)] if self._busy else [])
+        held = self._possible([isolation] if self._busy else [])
+        # On a busy host, a cut can take a second, and must still end within its block.
+        reset = replace(reset, at=_CUT_AT)
         self._reset = [*held, reset] if self._possible([reset]) else []
         self.cut = [e for e in self.cut if self._reset and (held or e in facts.lasting)]
         self.slow = self._possible(incidents.SLOW.blows)
@@ -237,7 +240,7 @@ class StackPlan:
         if not blows:
             return []
         load = ", ".join([self._load, *more])
-        length = duration_text(lead + max(each.at + each.length for each in blows) + _TAIL)
+        length = duration_text(lead + max(e.at + (e.length or _CUT_LENGTH) for e in blows) + _TAIL)
         faults = (f"at {duration_text(lead + e.at)} {e.statement(self._variable)}" for e in blows)
         return [f"run {load} for {length} {{" if load else f"over {length} {{", *faults, "}"]
 

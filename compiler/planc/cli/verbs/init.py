@@ -198,11 +198,12 @@ def _observe(
 ) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
     from planc.cli.output.progress import NoticeDisplay
+    from planc.project.host_capabilities import missing_on_engine
     from planc.scaffold.project_files import observe_project
     from planc.scaffold.stack_observer import NotObserved
 
     print("starting the stack in a test network, with fresh volumes, to observe it", flush=True)
-    missing: dict[str, str] = {}
+    missing = missing_on_engine(given.allow_remote_engine)
     try:
         with place.sessions(root, project.config):
             observe_project(root, project, NoticeDisplay(), missing)
