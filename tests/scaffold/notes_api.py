@@ -36,7 +36,7 @@ class Notes:
                     del self.cache[each]
             if "/notes/" in target and not self.has(f"stale-record-{method}"):
                 self.cache.pop(target, None)
-        elif status == 200 and target.startswith("/notes"):
+        elif status == 200 and target.startswith("/notes") and value != []:
             self.cache[target] = answer
         return answer
 

@@ -53,6 +53,7 @@ VERDICTS = {
     "job lossy": ("failed", "post_notes_2"),
     "job no-worker": ("inconclusive", "the end of the work"),
     "no-table": ("inconclusive", "other than a health check"),
+    "stale-list-POST stale-list-PUT stale-list-DELETE": ("failed", "times_in"),
 }
 
 

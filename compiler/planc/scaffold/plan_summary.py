@@ -90,7 +90,10 @@ def _life_gaps(writes: list[Operation]) -> Iterator[str]:
         ],
         "the rows beyond the first pages of": [each.read for each in lists if not each.is_whole],
         "whether these lists are stale after a fault, as their first page fills up": [
-            each.read for each in lists if not each.shows_latest
+            each.read for each in lists if each.has_room and not each.shows_latest
+        ],
+        "whether these lists are stale, as their first page is full": [
+            each.read for each in lists if not each.is_checked
         ],
     }
     yield from (f"{what}: {_some(e.label for e in some)}" for what, some in gaps.items() if some)

@@ -42,7 +42,7 @@ from planc.scaffold.survey.record_lists import (
 
 _BURST, _BURST_SECONDS = 300, 4.0
 """More writes than a scenario sends, to find a stock that runs out."""
-_MIN_LISTED, _LISTED_SECONDS = 260, 60.0
+_MIN_LISTED, _LISTED_SECONDS = 110, 60.0
 """More rows than the usual page has. A slow server gets this long to store them."""
 _BUDGET_SECONDS = 90.0
 """The time after which no further operation is tried."""
@@ -416,8 +416,10 @@ class OperationTrials:
         numbers: list[int] = []
         # A long queue would delay the trials of the other writes.
         most = _BURST_SECONDS / job.completion.seconds if job.completion else _BURST
-        while len(numbers) < min(max(most, least / 8), _BURST):
-            seconds = _LISTED_SECONDS if len(numbers) < least else _BURST_SECONDS
+        while len(numbers) < min(max(most, least / 4), _BURST):
+            # Some lists end at 200 or 250 rows.
+            usual = _LISTED_SECONDS / 3 if least else _BURST_SECONDS
+            seconds = _LISTED_SECONDS if len(numbers) < least else usual
             if time.monotonic() - began > seconds:
                 break
             response = self._send(write.request, number := next(_NUMBERS))

@@ -15,7 +15,7 @@ from planc.scaffold.survey.http_sender import Response
 Send = Callable[..., Response]
 _SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", "take")
 _MAX_PAGES, _PAGED_ROWS = 20, 300
-_ENDS = 5
+_ENDS, _SHORT_PAGE = 5, 5
 _ROOM = 8
 """The most records that the checks at the start of a scenario add to a list."""
 
@@ -72,7 +72,9 @@ def measure_pages(listing: Listing, send: Send, numbers: Sequence[int], initial:
         listing.shows_latest = listing.is_whole
     else:
         listing.shows_latest = all(str(each) in plain.text for each in numbers[-3:])
-    listing.has_room = len(rows_of(listing, plain)) - initial >= _ROOM
+    length = len(rows_of(listing, plain))
+    # Hardly any page is this short, so the list is probably stale, and its check must stay.
+    listing.has_room = length - initial >= _ROOM or (length < _ROOM and length != _SHORT_PAGE)
     if listing.is_whole:
         return
     forms = [(rows_of(listing, send(each)), each) for each in larger_pages(listing.read)]
