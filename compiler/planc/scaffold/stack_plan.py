@@ -196,8 +196,9 @@ class StackPlan:
     def _faults(self) -> Iterator[str]:
         lead = self._under_load(self._lead)
         # A long outage restarts a service too. No work piles up while an entry point is away, so
-        # its new container is enough.
-        covered = {*self.delayed, *({e.service for e in self.facts.entries} & {*self.replaced})}
+        # its new container and its start without a dependency are enough.
+        callers = {name for each in self.outages.values() for name in each} & {*self.replaced}
+        covered = {*self.delayed, *({each.service for each in self.facts.entries} & callers)}
         others = [each for each in self.restarted if each not in covered]
         restart = [lead, *self._outage(incidents.RESTART.blows[0])]
         yield from self._loop("Services are restarted.", others, restart)
