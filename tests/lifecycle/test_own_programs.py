@@ -196,10 +196,14 @@ def test_only_its_own_sources_make_a_program_old(project, files, build, program)
     assert newer_source("foreign", tree) is None
 
 
-def test_an_old_program_behind_a_start_script_gets_a_remark(project):
+@pytest.mark.parametrize("command", ["{project}/run.sh", "npm start"])
+def test_an_old_program_behind_a_start_script_gets_a_remark(project, command):
+    if command == "npm start" and shutil.which("npm") is None:
+        pytest.skip("npm is not installed")
+    write({"package.json": '{"scripts": {"start": "./run.sh"}}', ".npmrc": "update-notifier=false"})
     write({**TS, "dist/api.js": SERVER, "run.sh": '#!/bin/sh\nexec "$(dirname "$0")/dist/api.js"'})
     edited("src/a.ts")
-    summary = project.run(app('command "{project}/run.sh"'), "expect n1.running", "local")
+    summary = project.run(app(f'command "{command}"'), "expect n1.running", "local")
     assert summary.remarks[0].startswith("dist/api.js is older than src/a.ts")
 
 

@@ -25,9 +25,20 @@ def words_in(texts: Iterable[str]) -> list[str]:
     return list(dict.fromkeys(e for text in texts for e in (text, *_WORD.findall(text)) if e))
 
 
+def _has_package_manager(launch: Launch) -> bool:
+    return any(os.path.basename(each) in PACKAGE_MANAGERS for each in words_in(launch.argv or ()))
+
+
+def working_folder(launch: Launch) -> Path:
+    """npm moves up to the nearest package, even from a data directory below the project."""
+    folder = launch.cwd or launch.info.data
+    above = (folder, *folder.resolve().parents) if _has_package_manager(launch) else ()
+    return next((each for each in above if os.path.isfile(each / "package.json")), folder)
+
+
 def named_files(launch: Launch, service: Service, root: Path) -> list[Path]:
     """Return existing files. The original stands for a copy in the data directory."""
-    folder = launch.cwd or launch.info.data
+    folder = working_folder(launch)
 
     def locate(word: str) -> Path:
         path = folder / program_of(service, word, root)
@@ -37,7 +48,7 @@ def named_files(launch: Launch, service: Service, root: Path) -> list[Path]:
         return path
 
     words = words_in(launch.argv or ())
-    if any(os.path.basename(each) in PACKAGE_MANAGERS for each in words):
+    if _has_package_manager(launch):
         words += words_in(_package_scripts(locate("package.json"), words))
     found = list(filter(os.path.isfile, map(locate, words)))
     for script in list(found):

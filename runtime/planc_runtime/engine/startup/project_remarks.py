@@ -13,7 +13,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import runs_from_image
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.command_files import named_files
+from planc_runtime.engine.startup.command_files import named_files, working_folder
 from planc_runtime.engine.startup.stale_programs import newer_source
 from planc_runtime.engine.startup.start_advice import start_advice
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -59,7 +59,7 @@ def _old_programs(nodes: Sequence[ClusterNode], tree: SourceTree) -> Iterator[st
 
 
 def _stray_data(nodes: Sequence[ClusterNode], tree: SourceTree, started: float) -> Iterator[str]:
-    folders = {e.launch.cwd.resolve(): e for e in nodes if e.launch and e.launch.cwd}
+    folders = {working_folder(e.launch).resolve(): e for e in nodes if e.launch}
     for folder, node in folders.items():
         if folder.is_relative_to(tree.root) and not is_in_scenario_folder(folder):
             files = islice(_data_files(folder, tree), _MAX_FILES)
