@@ -42,6 +42,10 @@ class ApiDeclarations:
         work = [each.completion.seconds for each in entry.operations if each.completion]
         self._work_seconds = max(work, default=0.0)
         self.bound = _WORK_BOUND + math.ceil(5 * self._work_seconds) if work else _BOUND
+        # Each connection logs in, and a password hash is slow. The final checks open many at once.
+        self.bound = max(self.bound, _LOGIN_TIMEOUT) if self._login else self.bound
+        slowest = entry.slowest + (2 * self._login.seconds if self._login else 0)
+        self._timeout = max(_MIN_TIMEOUT, math.ceil(4 * slowest))
         self._operations = ClientOperations(self.client, group)
         self._checks: list[str] = []
         self.records: list[RecordChecks] = []
@@ -170,10 +174,11 @@ class ApiDeclarations:
         elif is_locked or any(each.is_secured for each in entry.requests):
             yield "# Some operations get past authentication only with credentials:"
             yield '# header Authorization "Bearer {env.API_TOKEN}"'
-        slowest = entry.slowest + (self._login.seconds if self._login else 0)
-        yield from (f"timeout {max(_MIN_TIMEOUT, math.ceil(4 * slowest))}s", "}", "")
+        timeout = max(self._timeout, _LOGIN_TIMEOUT) if self._login else self._timeout
+        yield from (f"timeout {timeout}s", "}", "")
+        readers, changers = (1, 2) if self._login else (2, 3)
         if self._traffic:
-            yield from self._workload(self._traffic, self._mix, 2, _THINK_SECONDS)
+            yield from self._workload(self._traffic, self._mix, readers, _THINK_SECONDS)
         if self._writes:
             yield "# The writes that must still be readable at the end of a scenario."
             think = 2 * max(_THINK_SECONDS, 2 * self._work_seconds)
@@ -181,7 +186,7 @@ class ApiDeclarations:
             yield from self._workload(self._writes, self._creations, clients, think * clients / 2)
         if self.changes:
             yield "# A cache must not keep a record that is changed while the cache is cut off."
-            yield from self._workload(self.changes, self._changes, 3, _THINK_SECONDS)
+            yield from self._workload(self.changes, self._changes, changers, _THINK_SECONDS)
 
     def _workload(
         self, name: str, operations: Sequence[str], clients: int, think: float
@@ -192,4 +197,5 @@ class ApiDeclarations:
         # Without indentation, `client` would begin the next declaration.
         yield from (f"  client {self.client}", f"clients {clients}")
         yield f"think {100 * round(10 * think)}ms"
+        yield from [f"timeout {self._timeout}s"] if self._login else ()
         yield from (f"mix {', '.join(mix)}", "}", "")

@@ -20,7 +20,7 @@ MAX_TARGETS, MAX_OUTAGES = 10, 4
 """The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MIN_OUTAGE, _MAX_OUTAGE = 2, 20
-_LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1000, 100
+_LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1500, 100
 """The milliseconds of load before a fault, and after it."""
 _CUT_AT, _CUT_LENGTH = 600, 1400
 _DEFAULT_TIMEOUT = 600
