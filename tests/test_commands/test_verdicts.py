@@ -109,3 +109,25 @@ workload w on db {
 scenario "s" { run w }
 """
     assert "1 of 2 commands of w failed" in "".join(ran(project, text, "local")[0].remarks)
+
+
+@pytest.mark.parametrize(("habit", "verdict"), [("", "passed"), ("offline", "inconclusive")])
+def test_contact_is_seen_without_namespaces(project, monkeypatch, habit, verdict):
+    monkeypatch.setenv(network_mode.VARIABLE, network_mode.LOOPBACK)
+    summary = run(project, f"python3 -S tool.py order {habit}", settings='env HOST = "{node.ip}"')
+    assert summary.verdict == verdict, summary.because
+
+
+def test_the_simulator_runs_no_command(project):
+    (project / "plans/idle.py").write_text(
+        "import asyncio\nasync def main(node):\n    await asyncio.sleep(99)\n"
+    )
+    text = """plan "p"
+service idle { python "idle:main" }
+cluster api { nodes 1 of idle }
+workload tests on api { command "true" }
+scenario "s" { run tests }
+"""
+    [summary] = ran(project, text)
+    assert summary.verdict == "skipped"
+    assert "--on local" in summary.because
