@@ -25,6 +25,8 @@ from tests.support.schemas import require_gitlab, require_sarif
 
 from .conftest import ROOT, commit, environment, git
 
+pytestmark = pytest.mark.system
+
 RUNNERS = Path(__file__).parent / "runners"
 ACT = RUNNERS / "bin/act"
 GITLAB = RUNNERS / "node_modules/.bin/gitlab-ci-local"
