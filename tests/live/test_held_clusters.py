@@ -86,7 +86,9 @@ def test_each_failed_scenario_is_held_and_keeps_its_verdict(project):
 def test_the_fixture_judges_a_users_tests(project):
     command = [sys.executable, "-m", "pytest", "user_tests.py", "--junitxml=out.xml"]
     command += ["--planc-coverage", f"--basetemp={project.parent / 'tmp'}"]
-    output = subprocess.run(command, cwd=project, capture_output=True, text=True).stdout
+    # The test suite turns off the asynchronous plug-ins.
+    env = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST_")}
+    output = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True).stdout
     cases = list(ElementTree.parse(project / "out.xml").iter("testcase"))
     failures = {case.get("name"): each.get("message") for case in cases for each in case}
     reasons = {
@@ -100,5 +102,5 @@ def test_the_fixture_judges_a_users_tests(project):
     assert (len(cases), failures.keys()) == (13, reasons.keys()), output
     assert all(text in failures[name] for name, text in reasons.items()), output
     assert re.search(r"Captured log of api in shop -+\n.*GET /", output)
-    lines = ElementTree.parse(project / "reports/.fixtures/coverage/coverage.xml")
+    lines = ElementTree.parse(project / "reports/.fixtures/_coverage/coverage.xml")
     assert lines.find(".//class[@filename='plans/server.py']//line[@number='9']").get("hits") != "0"

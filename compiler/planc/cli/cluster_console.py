@@ -86,7 +86,8 @@ class ClusterConsole:
 
     def _show_news(self, cluster: HeldCluster) -> None:
         for node in cluster.nodes:
-            if node not in self._shown:
+            is_starting = node["is_up"] and node["pid"] is None
+            if node not in self._shown and not is_starting:
                 _print(_row(cluster, node))
         self._shown = cluster.nodes
         for host, text in cluster.logs:

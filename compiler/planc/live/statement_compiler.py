@@ -80,12 +80,13 @@ class PlanSnapshot:
             text = text[: span.start] + "\n" * (span.end_line - span.line) + text[span.end :]
         if header is not None and header.kind == "library":
             text = f"{text[: header.span.start]}plan {text[header.title.span.start :]}"
-        return StatementCompiler(self, f"{text}\n{scenario}\n")
+        return StatementCompiler(self, text, scenario)
 
 
 class StatementCompiler:
-    def __init__(self, snapshot: PlanSnapshot, opening: str) -> None:
-        """`opening` is a plan without the closing brace of its only scenario."""
+    def __init__(self, snapshot: PlanSnapshot, plan: str, scenario: str) -> None:
+        """`plan` has no scenarios, and `scenario` lacks its closing brace."""
+        opening, self._end_of_plan = f"{plan}\n{scenario}\n", len(plan)
         self._inputs, self._path, self._opening = snapshot.inputs, snapshot.path, opening
         self.earlier: dict[str, None] = {}
         """The statements that have run, whose variables, marks and loads later ones may use."""
@@ -103,7 +104,9 @@ class StatementCompiler:
                 message = f"`{plan.declaration(key).name}` was not started"
                 help = "name only the clusters that are up, and the mocks that they use"
                 error = Diagnostic(code_of("which-cluster"), message, body[0].span, help=help)
-                _raise_errors(build, [error], _Typed(self._path, len(before), text))
+                _raise_errors(
+                    build, [error], _Typed(self._path, self._end_of_plan, len(before), text)
+                )
         declared = {each.key: each for each in (*plan.declarations, *scenario.own_clusters)}
         needed = dependencies_of(m.references(body), build.analyzer.registry)
         code = self._increments.emit([declared[e.key] for e in needed if e.key in declared], body)
@@ -111,7 +114,10 @@ class StatementCompiler:
 
     def _analyse(self, before: str, text: str) -> tuple[Build, m.Plan]:
         build = _EditedBuild(self._inputs, self._path, f"{before}{text}\n}}\n")
-        plan, typed = build.analyzer.plan(self._path), _Typed(self._path, len(before), text)
+        plan, typed = (
+            build.analyzer.plan(self._path),
+            _Typed(self._path, self._end_of_plan, len(before), text),
+        )
         # A held cluster has no timeout.
         found = [e for e in build.diagnostics(self._path) if e.code != code_of("timeout-too-short")]
         _raise_errors(build, found, typed)
@@ -136,12 +142,12 @@ def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:
 class _Typed:
     """The typed text as a file of its own, in which diagnostics are shown."""
 
-    def __init__(self, path: str, start: int, text: str) -> None:
-        self._path, self._start = path, start
+    def __init__(self, path: str, end_of_plan: int, start: int, text: str) -> None:
+        self._path, self._end_of_plan, self._start = path, end_of_plan, start
         self.source = SourceFile(_TYPED, text)
 
     def relocated(self, found: Diagnostic) -> Diagnostic:
-        if found.span.path != self._path or found.span.start < self._start:
+        if found.span.path != self._path or found.span.start < self._end_of_plan:
             return found
         fix = tuple(replace(each, span=self._span(each.span)) for each in found.fix)
         return replace(found, span=self._span(found.span), fix=fix, related=())

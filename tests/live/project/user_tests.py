@@ -12,6 +12,7 @@ from planc.fixture import cluster_fixture
 
 shop = cluster_fixture("plans/shop.plan", scope="module")
 NETWORK = os.readlink("/proc/self/ns/net")
+THREADS = threading.active_count()
 
 
 @pytest.fixture
@@ -37,7 +38,7 @@ def assert_down(shop):
 
 
 def test_own_process(shop):
-    assert (os.readlink("/proc/self/ns/net"), threading.active_count()) == (NETWORK, 1)
+    assert (os.readlink("/proc/self/ns/net"), threading.active_count()) == (NETWORK, THREADS)
 
 
 def test_block_that_raises(shop, get):
