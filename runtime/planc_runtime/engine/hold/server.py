@@ -101,6 +101,8 @@ class HoldServer:
                 traceback.print_exc()
                 problems.append(f"planc itself failed: {error!r}")
             feed.update()
+            if request.kind == "check":
+                self.exits.forget_healed_faults()
             self._send("reply", problems=[*problems, *self.runner.take_problems()])
 
     def _open(self, number: int, host: str, port: int) -> None:

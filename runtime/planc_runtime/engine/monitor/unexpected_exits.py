@@ -79,6 +79,7 @@ class UnexpectedExits:
         self._seen: set[tuple[ClusterNode, int]] = set()
         self._explained: dict[Path, int] = {}
         """The size of each log at its node's last exit."""
+        self._forgotten: set[ActiveFault] = set()
         self.all: list[NodeExit] = []
         self.on_violation: Callable[[], None] = lambda: None
         """Called for each exit that nothing in the plan explains."""
@@ -128,6 +129,13 @@ class UnexpectedExits:
             )
         )  # fmt: skip
 
+    def forget_healed_faults(self) -> None:
+        """Keep the faults of one test from explaining an exit in the next on the same cluster."""
+        self._forgotten = {each for each in self._faults.all if each.record.end is not None}
+
+    def _newest_faults(self) -> list[ActiveFault]:
+        return [each for each in reversed(self._faults.all) if each not in self._forgotten]
+
     def _read_end(self, log: Path) -> LogEnd:
         """Read the end of a node's log, ignoring the output before its previous exit."""
         end = read_end(log, self._config.root, self._explained.get(log, 0))
@@ -145,7 +153,7 @@ class UnexpectedExits:
     def _child_crash(self, node: ClusterNode) -> ActiveFault | None:
         """Return the recent `crash child` of this incarnation that explains its exit."""
         now, period = self._world.now(), SHUTDOWN_PERIOD
-        for fault in reversed(self._faults.all):
+        for fault in self._newest_faults():
             record = fault.record
             if record.hold is InjectionStatus.SKIPPED or fault.cause or fault.kind == "start":
                 continue
@@ -167,7 +175,7 @@ class UnexpectedExits:
         if self._config.declaration.mortal:
             return "the scenario says `mortal`"
         now = self._world.now()
-        for fault in reversed(self._faults.all):
+        for fault in self._newest_faults():
             if node in fault.nodes and _can_kill(fault, now):
                 return f"under `{fault.record.name}`"
         if isinstance(node.node, ExternalNode) and node.node.exit_cause is ExitCause.PROBE:
