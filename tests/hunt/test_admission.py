@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from planc.hunt import admission as module
-from planc.hunt.admission import Admission, Slot
+from planc.hunt.admission import Admission, Priority, Slot
 from planc.hunt.host_load import HostLoad, Reading
 from planc.hunt.trial import PlanFile
 from planc.hunt.trial_executor import _line_of
@@ -35,11 +35,15 @@ class Host:
         self.busy += 0.25 * min(1.0, self.other + self.runs * self.cpu)
         return Reading(self.time, self.busy, 8 * GIB - self.runs * self.memory)
 
-    def start(self, admission: Admission, stack: ExitStack, *, alone: bool = False) -> Slot | None:
+    def start(
+        self, admission: Admission, stack: ExitStack, *, alone=False, priority=Priority.NORMAL
+    ) -> Slot | None:
         """Start a run, or give up after 40 attempts."""
         attempts = iter(range(40))
         slot = stack.enter_context(
-            admission.slot(alone=alone, cancelled=lambda: next(attempts, None) is None)
+            admission.slot(
+                alone=alone, priority=priority, cancelled=lambda: next(attempts, None) is None
+            )
         )
         if slot is not None:
             self.runs += 1
@@ -70,6 +74,15 @@ def short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_runs_start_only_while_the_host_has_room(host: Host, runs: int) -> None:
     with ExitStack() as stack:
         assert host.fill(Admission(host.read), stack) == runs
+
+
+def test_one_trial_at_a_point_runs_beside_a_schedule_on_a_busy_host() -> None:
+    host = Host(cpu=0.1, other=0.9)
+    admission = Admission(host.read)
+    with ExitStack() as stack:
+        assert host.fill(admission, stack) == 1
+        assert host.start(admission, stack, priority=Priority.POINTS)
+        assert not host.start(admission, stack, priority=Priority.POINTS)
 
 
 def test_a_saturation_lowers_the_number_of_runs() -> None:

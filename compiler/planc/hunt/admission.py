@@ -31,8 +31,8 @@ _MAX_BUSY = 0.85
 _SATURATED = 0.95
 _MAX_SATURATED_SHARE = 0.25
 """The share of a run's readings in which the CPUs may be saturated."""
-_RUNS_TO_RECOVER = 10
-"""The number of unsaturated runs after which one more may execute at once."""
+_RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
+"""The number of unsaturated runs, or their length, after which one more may execute at once."""
 _MEMORY_RESERVE = 256 << 20
 _RUNS_PER_CORE = 3
 _SEPARATE_CLUSTERS = ("local", "docker")
@@ -44,7 +44,8 @@ class Priority(IntEnum):
 
     OPENING = 0
     CONFIRMATION = 1
-    NORMAL = 2
+    POINTS = 2
+    NORMAL = 3
 
 
 @dataclass(eq=False)
@@ -95,7 +96,8 @@ class Admission:
                 if slot.peak > 1 and slot.saturated:
                     self._limit = min(self._limit, slot.peak - 1)
                 elif slot.readings and not slot.saturated:
-                    self._limit += 1 / _RUNS_TO_RECOVER
+                    seconds = slot.readings * PERIOD
+                    self._limit += max(1 / _RUNS_TO_RECOVER, seconds / _SECONDS_TO_RECOVER)
                 self._changed.notify_all()
 
     def run(
@@ -145,7 +147,9 @@ class Admission:
         with self._changed:
             self._waiting.append(slot)
             # Replays go first, or each would wait for a whole round of new schedules.
-            self._waiting.sort(key=lambda each: (each.priority, not each.alone))
+            self._waiting.sort(
+                key=lambda e: (min(e.priority, Priority.POINTS), not e.alone, e.priority)
+            )
         while not cancelled():
             with self._changed:
                 if self._waiting[0] is slot or self._is_entitled(slot):
@@ -167,6 +171,8 @@ class Admission:
         self._changed.notify_all()
 
     def _is_entitled(self, slot: Slot) -> bool:
+        if slot.priority is Priority.POINTS and any(each.alone for each in self._waiting):
+            return False
         return slot.priority not in {Priority.NORMAL, *(each.priority for each in self._running)}
 
     def _has_room(self, slot: Slot) -> bool:

@@ -130,7 +130,8 @@ class Search:
             # The long incidents mostly wait, so half of the workers leave them for later.
             # Only one starts early, or the points would wait behind them on a small host.
             long = partial(self._run_long_incident, may_start_early=number == 2)
-            stages: list[Callable[[], bool]] = [self._explore_points, long]
+            points = partial(self._explore_points, may_overrun=workers > 1 and not number % 2)
+            stages: list[Callable[[], bool]] = [points, long]
             stages = stages[:: -1 if number % 2 else 1]
             has_run = True
             while has_run:
@@ -163,10 +164,10 @@ class Search:
                 raise
         return self.stats
 
-    def _explore_points(self) -> bool:
+    def _explore_points(self, *, may_overrun: bool) -> bool:
         if self._executor.stops or not self._has_time(0.0):
             return False
-        has_run, failure = self._turns.explore()
+        has_run, failure = self._turns.explore(may_overrun=may_overrun)
         if failure is not None:
             self._triage.submit(*failure, is_schedule=False)
         return has_run
@@ -342,7 +343,8 @@ class Search:
             if seconds == WAITING:
                 started = time.monotonic()
                 is_schedule = finding is None and not (trial.is_at_points or trial.episode)
-                return not self._has_time(self.budget.slowest if is_schedule else 0.0)
+                rounds = 1 + len(trial.earlier) if is_schedule else 0
+                return not self._has_time(self.budget.slowest * rounds)
             if seconds and not has_begun:
                 # The first run waits for the fork server, which no later run has to do.
                 has_begun, started = True, max(started, time.monotonic() - seconds)

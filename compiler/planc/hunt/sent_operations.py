@@ -38,6 +38,8 @@ class SentOperation:
     """The lines of its workload that concern neither the amount of load nor the mix."""
     large_settings: tuple[str, ...]
     """The same with the largest values that the workload sends."""
+    checks_itself: bool = False
+    """Whether it is a flow with an `expect`."""
 
 
 def sent_operations(
@@ -77,6 +79,7 @@ def _of_workload(
         usual = large = [text(values)] if values and _takes(values, meaning) else []
         if usual and values and isinstance(values.size, n.Range):
             large = [f"values size {text(values.size.high)}"]
+        steps = operation.action.steps if isinstance(operation.action, m.Flow) else ()
         yield SentOperation(
             operation.name,
             meaning.verb,
@@ -87,6 +90,7 @@ def _of_workload(
             int(count) if count.isdecimal() else None,
             (*common, *own, *usual),
             (*common, *own, *large),
+            any(isinstance(each, m.FlowExpect) for each in steps),
         )
 
 

@@ -212,7 +212,8 @@ class LocalTrialExecutor:
             alone=is_replay and trial.script is None and episode is None,
             may_repeat=trial.exploration is None and episode is None,
             priority=_priority(trial),
-            trusts_pass=trial.script is not None,
+            # Repeating the rounds of a shared cluster alone would stop the hunt for a minute.
+            trusts_pass=trial.script is not None or bool(trial.earlier and not is_replay),
         )
 
     def _execute(
@@ -236,6 +237,8 @@ class LocalTrialExecutor:
 
 
 def _priority(trial: Trial) -> Priority:
+    if trial.is_at_points:
+        return Priority.POINTS
     if trial.episode is None or (trial.reports_rounds and trial.episode.is_late):
         return Priority.NORMAL
     return Priority.OPENING if trial.reports_rounds else Priority.CONFIRMATION

@@ -407,6 +407,8 @@ def assemble(
         config, topology, recorder, oplog, phases, faults, overload, waiter, blocks, sources
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, measure_checks)
+    follow_up = FollowUp(config, topology, recorder, phases, faults, overload, client_factory)
+    interrupted_flows = InterruptedFlows(recorder, oplog, phases, faults, follow_up)
     interpreter_of: Callable[..., Interpreter] = Interpreter
     if config.options.points is not None:
         # Imported late, because only a hunt needs it.
@@ -417,7 +419,9 @@ def assemble(
 
         probe = PointProbe(topology, context, oplog, faults, exits, injectors, blocks, waiter)
         is_load = Exploration.read(config.options.points).assignment.is_load
-        explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
+        explorer_of: Callable[..., Interpreter] = (
+            LoadTracer if is_load else partial(TrialLoop, interrupted_flows)
+        )
         interpreter_of = partial(explorer_of, probe, recovery, cross_service_checks())
     elif config.options.quick_until is not None:
         from planc_runtime.engine.points.round_checks import RoundChecks
@@ -438,7 +442,6 @@ def assemble(
         searches,
         aborts,
     )
-    follow_up = FollowUp(config, topology, recorder, phases, faults, overload, client_factory)
     hold = None
     if config.options.hold_fd is not None:
         from planc_runtime.engine.hold.server import HoldServer
@@ -469,7 +472,7 @@ def assemble(
         missed_deadlines,
         recovery,
         LastingErrors(recorder, oplog, phases, faults, follow_up),
-        InterruptedFlows(recorder, oplog, phases, faults, follow_up),
+        interrupted_flows,
         Reach(
             config,
             summary,

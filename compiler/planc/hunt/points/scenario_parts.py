@@ -46,7 +46,9 @@ class ScenarioParts:
         waits = [each for each in checks if is_readiness(each)]
         rest = [each for each in checks if not is_readiness(each)]
         before = (*base.steps[: base.target_index], *self._other_operations(checks), *before)
-        base = replace(base, steps=(*before, target, *waits, *self._follow_up(), *rest))
+        base = replace(
+            base, steps=(*before, target, *waits, *self._follow_up(), *rest, *self._later_flows())
+        )
         used = set(names_in((*base.step_nodes(), *(script or ()))))
         workloads = tuple(node for each, node in self._workloads.items() if each in used)
         own = LibraryUse(base.plan, None, frozenset(), is_required=True)
@@ -145,7 +147,9 @@ class ScenarioParts:
     @property
     def has_checks(self) -> bool:
         steps = (*self._checks(), *self._subject.base.invariants)
-        return any(isinstance(each, CHECKS) and not is_readiness(each) for each in walk(steps))
+        return self._subject.operation.checks_itself or any(
+            isinstance(each, CHECKS) and not is_readiness(each) for each in walk(steps)
+        )
 
     def _follow_up(self) -> Iterator[Step]:
         """Yield the loads from which a check of the history can tell what the fault has done."""
@@ -166,6 +170,11 @@ class ScenarioParts:
         # Another write would replace the value that may have been lost.
         if subject.warm_up.verb not in ("write", *READING_VERBS):
             yield replace(self.warm_up)
+
+    def _later_flows(self) -> Iterator[Load]:
+        """An interrupted flow is compared with these, whose results show whether results last."""
+        if (operation := self._subject.operation).checks_itself:
+            yield self._workload("some", operation, _SOME)
 
     def waits_for(self, node: str) -> bool:
         names = {node, self._subject.model_of(node).cluster}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 
@@ -30,18 +31,22 @@ class PointsTurns:
         self._order = order
         self._opening = opening
         self._budget = budget
-        self._deadlines: dict[bool, float] = {}
+        self._starts: dict[bool, tuple[float, float]] = {}
+        """When the early and the late subjects began, and the seconds that then remained."""
         self._held: list[Failure] = []
         self._lock = threading.Lock()
 
-    def explore(self) -> tuple[bool, Failure | None]:
-        """Run trials if it is their turn. Return whether it was, and a confirmed failure."""
-        if (job := self._stage.take(self._is_due)) is None:
+    def explore(self, *, may_overrun: bool = False) -> tuple[bool, Failure | None]:
+        """Run trials if it is their turn. Return whether it was, and a confirmed failure.
+
+        A worker may overrun the stage's share of the time if others run the schedules.
+        """
+        share = _SHARE if self._order and not may_overrun else _SHARE_ALONE
+        if (job := self._stage.take(lambda each: self._is_due(each, share))) is None:
             return False, None
-        share = _SHARE if self._order else _SHARE_ALONE
-        deadline = time.monotonic() + share * self._budget.remaining()
-        deadline = self._deadlines.setdefault(self._is_late(job.subject), deadline)
-        return True, self._stage.explore(job, deadline - time.monotonic())
+        start = time.monotonic(), self._budget.remaining()
+        self._starts.setdefault(self._is_late(job.subject), start)
+        return True, self._stage.explore(job, self._seconds_left(job.subject, share))
 
     def hold(self, failure: Failure) -> bool:
         """Keep the failure of a schedule back while trials may find the step that causes it.
@@ -64,19 +69,25 @@ class PointsTurns:
     def _may_explain(self, failure: Failure) -> bool:
         services = failure[0].base.services
         return self._stage.has_jobs(
-            lambda e: e.base.services == services and not self._is_late(e) and self._has_time(e)
+            lambda e: (
+                e.base.services == services
+                and not self._is_late(e)
+                and self._seconds_left(e, _SHARE) > 0
+            )
         )
 
     def _is_late(self, subject: Subject) -> bool:
         return self._order is not None and subject.is_replicated
 
-    def _has_time(self, subject: Subject) -> bool:
-        return time.monotonic() < self._deadlines.get(self._is_late(subject), float("inf"))
+    def _seconds_left(self, subject: Subject, share: float) -> float:
+        began, seconds = self._starts.get(self._is_late(subject), (0.0, math.inf))
+        return began + share * seconds - time.monotonic()
 
-    def _is_due(self, subject: Subject) -> bool:
+    def _is_due(self, subject: Subject, share: float) -> bool:
         order, budget = self._order, self._budget
-        if order is None or not self._has_time(subject):
-            return self._has_time(subject)
+        has_time = self._seconds_left(subject, share) > 0
+        if order is None or not has_time:
+            return has_time
         if subject.is_replicated:
             return budget.is_in_last_stage(order.generated)
         elapsed = time.monotonic() - budget.started

@@ -27,13 +27,13 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.requests import Http
 from planc_vocabulary.additions import Added
-from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
 
 _PATIENCE, _SIMULATED_PATIENCE = 60.0, 120.0
 """Seconds that outlast the usual leases, circuit breakers and visibility timeouts."""
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.25, 8.0
-_DAMAGING = {kind for kind, e in FAULTS.items() if e.may_kill and not e.lasts} | {"fail_fsync"}
+_DAMAGING = {kind for kind, e in FAULTS.items() if e.may_kill and not e.lasts}
 """The faults that nothing undoes, after which a correct program may refuse to go on."""
 
 
@@ -51,8 +51,15 @@ class FollowUp:
     def is_healed(self) -> bool:
         """Whether there were faults, and the system has everything that it needs to recover."""
         nodes, kinds = self.topology.nodes(), {each.kind for each in self.faults.all}
+        unsure = set[str]()
+        for fault in self.faults.all:
+            # A program cannot know what a failed sync has kept until it starts again.
+            if fault.kind == "fail_fsync":
+                unsure |= {each.machine for each in fault.nodes}
+            elif fault.kind in HEALED_BY_START:
+                unsure -= {each.machine for each in fault.nodes}
         has_exited = any(e.starts and not (e.running or e.completed) for e in nodes)
-        return bool(kinds) and kinds.isdisjoint(_DAMAGING) and not has_exited
+        return bool(kinds) and kinds.isdisjoint(_DAMAGING) and not (has_exited or unsure)
 
     @property
     def has_failed(self) -> bool:

@@ -7,7 +7,7 @@ that the defect has hit. A pass therefore needs an explanation for them.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -47,23 +47,39 @@ def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
             yield from ((name, s) for s in operation.action.steps if isinstance(s, FlowExpect))
 
 
+def flows_of(
+    workloads: Iterable[Workload], name: str, history: Iterable[Operation]
+) -> list[Operation]:
+    senders = {each.name for each in workloads}
+    return [o for o in history if o.f == name and o.workload in senders and kind_of(o) == FLOW]
+
+
+def with_same_flows(workload: Workload, workloads: Iterable[Workload]) -> list[Workload]:
+    return [e for e in workloads if e.client is workload.client and e.on is workload.on]
+
+
+def are_interrupted(flows: Sequence[Operation], faults: Sequence[Period]) -> bool:
+    """Return whether a fault has stopped the first of some flows, and none was completed."""
+    if not flows or any(o.succeeded for o in flows):
+        return False
+    return overlaps_any(flows[0].invoked, flows[0].completed or flows[0].invoked, faults)
+
+
 def flow_verdict(
     workload: Workload,
     name: str,
     check: FlowExpect,
+    flows: Sequence[Operation],
     operations: Sequence[Operation],
     faults: Sequence[Period],
     *,
     limits_errors: bool,
 ) -> Verdict:
-    """Return the verdict on one `expect` of a flow, over the operations of a `run` block.
+    """Return the verdict on one `expect` of a flow, over some flows among the operations.
 
     `limits_errors` is true if the scenario has one of the `ERROR_MEASURES`.
     """
     wanted = describe(check.condition)
-    flows = [
-        o for o in operations if o.f == name and o.workload == workload.name and kind_of(o) == FLOW
-    ]
     if wrong := [o for o in flows if o.extra.get(EXPECT) == wanted]:
         first = wrong[0]
         measured = (

@@ -14,7 +14,13 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
-from planc_runtime.engine.loads.flow_expectations import flow_checks, flow_verdict
+from planc_runtime.engine.loads.flow_expectations import (
+    are_interrupted,
+    flow_checks,
+    flow_verdict,
+    flows_of,
+    with_same_flows,
+)
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
@@ -103,8 +109,13 @@ class LoadRunner:
                 self.recorder.record_claim(check.location, Claim.INVARIANT)
                 limited = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
                 periods = fault_periods(self.faults)
+                flows = flows_of([workload], name, operations)
+                if workload.operations is not None and are_interrupted(flows, periods):
+                    # A fault can stop all of a few flows. `InterruptedFlows` looks at their work.
+                    alike = with_same_flows(workload, self.phases.workloads)
+                    flows += [o for o in flows_of(alike, name, self.oplog.history) if o.succeeded]
                 verdict = flow_verdict(
-                    workload, name, check, operations, periods, limits_errors=limited
+                    workload, name, check, flows, operations, periods, limits_errors=limited
                 )
                 if verdict.kind is ResultKind.FLOWS_STOPPED and (
                     delay := self.overload.explain_delay(since)

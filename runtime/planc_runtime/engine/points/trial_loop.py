@@ -15,12 +15,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.explorer import Explorer
 from planc_runtime.engine.points.point_probe import PointProbe, Subject
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.run_block import Block
+from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern
@@ -43,8 +45,9 @@ _MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
 
 
 class TrialLoop(Explorer):
-    def __init__(self, probe: PointProbe, *parts: Any) -> None:
+    def __init__(self, flows: InterruptedFlows, probe: PointProbe, *parts: Any) -> None:
         super().__init__(probe, *parts)
+        self._interrupted_flows = flows
         self._started = time.perf_counter()
         self._sequel: Workload | None = None
         self._idle: list[StepPattern] = []
@@ -160,7 +163,7 @@ class TrialLoop(Explorer):
             self._sequel = workloads[0]
         if names != [assignment.workload]:
             return self._once_recovered(
-                super().run(*workloads, seconds=seconds, rate=rate, until=until)
+                super().run(*workloads, seconds=seconds, rate=rate, until=until), workloads
             )
         assert self._sequel is not None
         recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
@@ -169,7 +172,7 @@ class TrialLoop(Explorer):
 
     @asynccontextmanager
     async def _once_recovered(
-        self, run: AbstractAsyncContextManager[Block]
+        self, run: AbstractAsyncContextManager[Block], workloads: Sequence[Workload]
     ) -> AsyncIterator[Block]:
         """A trial on its own ends with this check. Here it precedes the next iteration."""
         if self._has_new_iteration:
@@ -179,6 +182,8 @@ class TrialLoop(Explorer):
             await replace(self._recovery, ignored=ignored).check(only_proven=True)
         async with run as block:
             yield block
+        if any(any(flow_checks(each)) for each in workloads):
+            await self._interrupted_flows.check()
 
     @asynccontextmanager
     async def _explore(self, subject: Subject) -> AsyncIterator[Block]:

@@ -10,14 +10,14 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, requests_of
 from planc_runtime.engine.clients.follow_up import FollowUp
-from planc_runtime.engine.loads.flow_expectations import flow_checks
+from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -42,15 +42,23 @@ class InterruptedFlows:
     phases: RunPhases
     faults: ActiveFaults
     follow_up: FollowUp
+    _examined: set[int] = field(default_factory=set)
+    """A hunt checks after each trial, and a look may have taken a flow's result."""
 
     async def check(self) -> None:
         """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
         for workload in dict.fromkeys(self.phases.workloads if self.follow_up.is_healed else ()):
             for name in dict.fromkeys(name for name, _ in flow_checks(workload)):
-                flows = [
-                    o for o in self.oplog.history if o.f == name and o.workload == workload.name
+                history, alike = (
+                    self.oplog.history,
+                    with_same_flows(workload, self.phases.workloads),
+                )
+                flows = flows_of(alike, name, history)
+                new = [
+                    o for o in flows_of([workload], name, flows) if o.index not in self._examined
                 ]
-                for position, stopped in _interrupted(flows, fault_periods(self.faults)).items():
+                self._examined.update(o.index for o in new)
+                for position, stopped in _interrupted(new, fault_periods(self.faults)).items():
                     rest = Remainder.of(workload, name, position)
                     if rest is None or self.follow_up.has_failed:
                         continue
