@@ -189,7 +189,10 @@ def test_the_runner_looks_for_the_socket_on_the_engines_host(
     ("info", "words"),
     [
         ({"OSType": "windows"}, "fix: choose `Switch to Linux containers`"),
-        ({"CgroupDriver": "none"}, "missing pause, throttle_cpu (a rootless engine needs cgroups v2"),
+        (
+            {"CgroupDriver": "none"},
+            "missing pause, throttle_cpu (a rootless engine needs cgroups v2",
+        ),
     ],
 )
 def test_the_doctor_says_what_an_engine_lacks(

@@ -33,7 +33,9 @@ def listing_in(
             column = place[: indexes[0]], place[indexes[0] + 1 :]
             templates.setdefault(column, set()).add(template if type(value) is str else NUMBER)
     # A slug or a link may have a part that cannot be predicted.
-    found = [Listing(read, *column, *each) for column, each in templates.items() if len(each) == 1]
+    found = [
+        Listing(read, *column, min(each)) for column, each in templates.items() if len(each) == 1
+    ]
     # A plan cannot select a field that one of the initial rows lacks.
     found = [e for e in found if all(e.field in dict(leaves(row)) for row in rows_of(e, fresh))]
     return min(found, key=lambda each: (len(each.rows), len(each.template)), default=None)

@@ -16,7 +16,7 @@ from planc_runtime.engine.points.load_selection import PhaseTrace, select_load_p
 from planc_runtime.engine.statements.run_block import Block
 from planc_runtime.interfaces.io_steps import StepTrace
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.results.failure_points import Phase
 
 
@@ -44,7 +44,7 @@ class LoadTracer(Explorer):
 
     @asynccontextmanager
     async def run(
-        self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
+        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AsyncIterator[Block]:
         await self._change_phase()
         async with super().run(*workloads, seconds=seconds, rate=rate, until=until) as block:

@@ -26,7 +26,7 @@ from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern
-from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.failure_points import (
     PointTrial,
@@ -156,19 +156,20 @@ class TrialLoop(Explorer):
     # --- the operation ----------------------------------------------------------------------------
 
     def run(
-        self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
+        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Block]:
         assignment, names = self._state.assignment, [each.name for each in workloads]
-        if names == [assignment.sequel]:
-            self._sequel = workloads[0]
+        clients = [each for each in workloads if isinstance(each, Workload)]
+        if names == [assignment.sequel] and clients:
+            self._sequel = clients[0]
         if names != [assignment.workload]:
             return self._once_recovered(
-                super().run(*workloads, seconds=seconds, rate=rate, until=until), workloads
+                super().run(*workloads, seconds=seconds, rate=rate, until=until), clients
             )
         assert self._sequel is not None
         recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
         outage = restart_kind(assignment.faults.get(assignment.recovering, ()))
-        return self._explore(Subject(workloads[0], self._sequel, recovering, outage))
+        return self._explore(Subject(clients[0], self._sequel, recovering, outage))
 
     @asynccontextmanager
     async def _once_recovered(

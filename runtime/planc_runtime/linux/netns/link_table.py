@@ -26,14 +26,14 @@ class LinkTable(nftables.Table):
 
     def _filter(self, chain: str, hook: int, *ports: bytes, device: str | None = None) -> None:
         """`ports` load the incoming and the outgoing port into the first two registers."""
-        first, *others = (
+        rules = (
             *(nftables.match_header(*e, register(0)) for e in ethernet_frames.MEMBERSHIP_REPORTS),
             nftables.match_meta(nftables.MARK, ethernet_frames.STEERED),
             (*ports, nftables.lookup("cut", register(0))),
             (*nftables.match_multicast(register(2)), *ports, nftables.lookup("led", register(0))),
         )
-        self.add_chain(chain, hook, *first, nftables.drop(), device=device)
-        for rule in others:
+        self.add_chain(chain, hook, *rules[0], nftables.drop(), device=device)
+        for rule in rules[1:]:
             self.add_rule(chain, *rule, nftables.drop())
 
 
