@@ -131,7 +131,7 @@ class _PlanPrinter:
         )
 
     def _step(self, step: Step) -> Iterator[str]:
-        if isinstance(step, n.Run):
+        if isinstance(step, n.Run) and {e.id for e in step.workloads} <= self._trial.base.suites:
             yield from self._load(Load(step.workloads, None, None, ()), None, ())
         elif not isinstance(step, Load):
             yield self._syntax.text(step)
