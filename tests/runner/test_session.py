@@ -199,7 +199,8 @@ def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
         "phase_tags": "slow", "render_reports": False, "direct": True, "progress": "-",
         "watchdog_fd": 9, "lock_fd": 8, "stack_backend": "local", "stop_at": 12,
         "allow_hosts": ["127.0.0.1:1"], "points": "points.json", "quick_until": 7,
-        "skip_known_bugs": True, "shard": [1, 2], "index": {},
+        "skip_known_bugs": True, "shard": [1, 2], "index": {}, "run_id": "run", "hold_fd": 7,
+        "stays_up": True, "prepared_faults": ["pause"],
     }  # fmt: skip
     assert set(values) == {field.name for field in fields(SessionRequest)}
     assert parsed(tmp_path, RunRequest(root=tmp_path, **values)) == SessionRequest(**values)
