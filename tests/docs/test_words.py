@@ -7,6 +7,7 @@ from pathlib import Path
 
 from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
 from planc.cli.main import VERBS
+from planc.cli.output.word_help import explain_word
 from planc.cli.run_options import run_parser
 from planc.config.schema import File, Gates, Lint, Profile
 from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES, MODELS, WINDOWS
@@ -59,6 +60,11 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
 
     assert set(NODE_FIELDS) <= fields["| a node, `n1.role`"]
     assert set(MOCK_FIELDS) <= fields["| a mock, `billing.url`"]
+
+
+def test_terms_of_the_output_are_explained() -> None:
+    assert "`reached:`" in explain_word("reach")
+    assert "`stress off`" in explain_word("burst")
 
 
 def test_every_command_is_named() -> None:

@@ -1,6 +1,7 @@
 """Text of `planc explain WORD`: what a word of the language means, and lines that use it.
 
-Everything comes from the grammar's comments and the tables, which also generate the reference.
+Keywords are explained from the grammar's comments and the tables, which also generate the
+reference. A few terms of planc's output have their own text.
 """
 
 from __future__ import annotations
@@ -27,6 +28,24 @@ _LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
 _PERCENTILE = re.compile(r"p\d+(?:\.\d+)?")
 _STRING = re.compile(r'"[^"{]*"')
 
+_REACH = """\
+The line `reached:` after a pass counts the conditions that the run produced, such as operations
+that overlapped on one key or were in flight at a fault. A zero means that the pass says nothing
+about bugs that need that condition. See docs/reference/evidence.md#reach.
+
+For the statement `expect reached`, run `planc explain reached`.
+"""
+_STRESS_RUN = """\
+The stress run changes the timing, the order and the keys of a workload to provoke races. It sends
+some requests together, as a clump or burst, and times others so that a fault interrupts them.
+The declared run sends the load as written, and provides the measures. With `stress off`, a scenario
+gets only the declared run. See docs/reference/clients.md#workload.
+"""
+_TOPICS = {
+    "reach": _REACH,
+    **dict.fromkeys(("burst", "clump", "stress run", "declared run"), _STRESS_RUN),
+}
+
 
 def known_words() -> list[str]:
     keywords = (word for role in load_keywords().values() for word in role)
@@ -37,6 +56,8 @@ def explain_word(word: str) -> str:
     """Return Markdown for a keyword or a phrase such as `wait until`, or "" if it is unknown."""
     if word == PAGE:
         return resources.files("planc_grammar").joinpath("language.md").read_text("utf-8")
+    if word in _TOPICS:
+        return f"# {word}\n\n{_TOPICS[word]}"
     if _PERCENTILE.fullmatch(word):
         word = "latency"
     if not set(word.split()) <= set(known_words()):
