@@ -11,6 +11,9 @@ import pytest
 from support.documents.blocks import ROOT
 
 DOCS = ROOT / "docs"
+MAX_WORDS = 55_000
+FOR_LOOK_UP = ("Look up a message", "For contributors")
+"""The parts of the index that are outside the reading order."""
 
 
 def test_the_navigation_has_every_page_once() -> None:
@@ -21,6 +24,18 @@ def test_the_navigation_has_every_page_once() -> None:
     pages = [file.relative_to(DOCS).with_suffix("").as_posix() for file in DOCS.rglob("*.md")]
 
     assert sorted([*listed, "index"]) == sorted(pages)
+
+
+def test_the_reading_order_stays_short() -> None:
+    """Words are counted as by `wc -w`, so code blocks and tables count too."""
+    parts = runpy.run_path(str(DOCS / "conf.py"))["contents"](
+        (DOCS / "index.md").read_text("utf-8")
+    )
+    pages = [page for title in parts if title not in FOR_LOOK_UP for page in parts[title]]
+
+    words = sum(len((DOCS / f"{page}.md").read_text("utf-8").split()) for page in pages)
+
+    assert words <= MAX_WORDS
 
 
 @pytest.mark.parametrize("name", ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"])

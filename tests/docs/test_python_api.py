@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "reference/python-api.md").read_text(encoding="utf-8")
-ROWS = re.findall(r"^\| `([\w.]+)` \| (.+?) \|", PAGE, re.MULTILINE)
+PAGES = ("reference/python-api.md", "internals/plug-in-api.md")
+TEXT = "".join((DOCS / page).read_text(encoding="utf-8") for page in PAGES)
+ROWS = re.findall(r"^\| `([\w.]+)` \| (.+?) \|", TEXT, re.MULTILINE)
 
 
 @pytest.mark.parametrize(("module", "names"), ROWS, ids=[module for module, _ in ROWS])

@@ -18,7 +18,8 @@ from planc_vocabulary.controls.controls_by_property import (
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 
-MANUAL = (Path(__file__).parents[2] / "docs/reference/defects.md").read_text()
+DOCS = Path(__file__).parents[2] / "docs"
+MANUAL = (DOCS / "reference/defects.md").read_text() + (DOCS / "internals/controls.md").read_text()
 
 MEASURE_CONTROLS = {name: row.controls for name, row in MEASURES.items()}
 

@@ -33,6 +33,6 @@ def test_an_added_expectation_switches_nothing_off():
 
 
 def test_the_manual_lists_every_rule():
-    page = (Path(__file__).parents[2] / "docs/reference/evidence.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "docs/internals/loads.md").read_text(encoding="utf-8")
 
     assert [each.name for each in RULES if f"| {each.name} |" not in page] == []

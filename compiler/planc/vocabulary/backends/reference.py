@@ -33,7 +33,7 @@ _PAGE = """# Backends
 <!-- Made from compiler/planc/vocabulary/backends: python -m planc.vocabulary.backends.reference -->
 
 A backend runs the nodes of a scenario. `--on` selects it, and `planc doctor` shows which ones are
-available on this host. A package can [add another](python-api.md#backend-plug-ins).
+available on this host. A package can [add another](python-api.md#plug-ins).
 
 {backends}
 
