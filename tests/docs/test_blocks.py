@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from planc.format import format_source
 from support.documents.block_runners import RUNNERS
 from support.documents.blocks import Block, pages
 from support.documents.page_runner import PageRunner, missing
@@ -73,6 +74,12 @@ def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
         check=True,
         timeout=60,
     )
+
+
+def test_the_plan_of_the_readme_is_formatted() -> None:
+    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
+
+    assert format_source(plan) == plan
 
 
 def test_every_block_runs_or_has_a_reason() -> None:
