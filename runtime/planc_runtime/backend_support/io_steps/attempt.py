@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from planc_vocabulary.io_steps import Verb
 
+MAX_NAME = 120
 MAX_CONTENT = 1 << 16
 """The bytes of one call that are searched for a request or a marker."""
 

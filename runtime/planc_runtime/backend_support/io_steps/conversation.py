@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
 from planc_runtime.backend_support.io_steps.requests import Reader, reader_for
+from planc_runtime.backend_support.io_steps.sql_labels import Label
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 from planc_vocabulary.io_steps import Verb
 
@@ -66,6 +67,6 @@ class Conversation:
             self._reader.reply(data)
 
     def _texts(self) -> tuple[str, ...]:
-        if len(self._names) > 1:
-            return "+".join(self._names), *self._names
-        return tuple(self._names) or (UNKNOWN_DATA,)
+        names = [*map(str, self._names)] or [UNKNOWN_DATA]
+        former = [each.former if isinstance(each, Label) else each for each in self._names] or names
+        return tuple(dict.fromkeys(["+".join(names), *names, "+".join(former), *former]))

@@ -11,9 +11,9 @@ import re
 import struct
 
 from planc_runtime.backend_support.io_steps import sql_labels
+from planc_runtime.backend_support.io_steps.attempt import MAX_NAME
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 
-_MAX_NAME = 120
 _MAX_PREPARED = 4096
 _HTTP = re.compile(rb"([A-Z]+) (?:https?://[^/ ]*+)?([^ ?\r\n]*+)\S*+ HTTP/1\.[01]\r?\n")
 _RESP_ARRAY = re.compile(rb"\*(\d{1,9})\r\n(?=\$\d{1,9}\r\n([A-Za-z][\w.-]*))")
@@ -59,14 +59,14 @@ class _Tls(Reader):
 class _Http(Reader):
     def names(self, data: bytes) -> list[str]:
         found = _HTTP.match(data)
-        return [_text(b"%s %s" % (found[1], found[2] or b"/"))[:_MAX_NAME]] if found else []
+        return [_text(b"%s %s" % (found[1], found[2] or b"/"))[:MAX_NAME]] if found else []
 
 
 class _Redis(Reader):
     def names(self, data: bytes) -> list[str]:
         names, place = [], 0
         while command := _RESP_ARRAY.match(data, place):
-            names.append(_text(command[2][:_MAX_NAME]).upper())
+            names.append(_text(command[2][:MAX_NAME]).upper())
             place = command.end()
             for _ in range(int(command[1])):
                 if not (argument := _RESP_BULK.match(data, place)):
@@ -152,7 +152,7 @@ class _MySql(_Database):
 
 
 def _statements(sql: bytes, dialect: re.Pattern[str]) -> list[str]:
-    return [each[:_MAX_NAME] for each in sql_labels.labels(_text(sql), dialect)] or ["PING"]
+    return sql_labels.labels(_text(sql), dialect) or ["PING"]
 
 
 def _text(data: bytes) -> str:

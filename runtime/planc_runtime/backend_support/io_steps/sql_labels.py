@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from planc_runtime.backend_support.io_steps.attempt import MAX_NAME
+
 _BLOCK_COMMENT = r"/\*.*?(?:\*/|\Z)"
 _ESCAPED_STRING = r"'(?:[^'\\]++|\\.|'')*+'?"
 POSTGRES = re.compile(
@@ -27,11 +29,24 @@ _FROM_OF_EXPRESSION = re.compile(
 )
 _WRITE = r"\s*+(?=(?:insert|update|delete|merge)\s++[^(])"
 _MAIN_WRITE, _INNER_WRITE = re.compile(rf"\){_WRITE}", re.I), re.compile(rf"\({_WRITE}", re.I)
+_WORD_AFTER_KEYWORD = re.compile(r'\b(?:into|from|update)\s+(?:"?\w+"?\.)?"?(\w+)', re.I)
+
+
+class Label(str):
+    """The label of a statement, with the one by which plans of 0.5.0 name it: `WITH orders`."""
+
+    former: str
 
 
 def labels(sql: str, dialect: re.Pattern[str]) -> list[str]:
-    code = _FROM_OF_EXPRESSION.sub(" ", dialect.sub(_placeholder, sql))
-    return list(filter(None, map(_label, code.split(";"))))
+    found: list[str] = []
+    for statement in dialect.sub(_placeholder, sql).split(";"):
+        text = _label(_FROM_OF_EXPRESSION.sub(" ", statement))
+        if text and (verb := _VERB.search(statement)):
+            label, word = Label(text[:MAX_NAME]), _WORD_AFTER_KEYWORD.search(statement)
+            label.former = (verb[0].upper() + (f" {word[1]}" if word else ""))[:MAX_NAME]
+            found.append(label)
+    return found
 
 
 def _placeholder(quoted: re.Match[str]) -> str:
