@@ -33,3 +33,26 @@ def test_the_lost_work_of_an_interrupted_flow_is_a_regression_test(planc):
     [finding] = map(str, Path("plans").glob("*_despite_*.plan"))
     assert "whose work was accepted" in planc("run", finding, "--plant", "forgets").out
     assert planc("run", finding).status == 0
+
+
+@pytest.mark.parametrize(
+    ("fault", "submissions", "status"),
+    [
+        ('crash n1 before it answers "*" occurrence 2 for 1s', 1, 0),
+        ('crash n1 before it answers "*" occurrence 2 for 1s', 2, 3),
+        ("crash n1", 1, 3),
+    ],
+)
+def test_earlier_flows_count_only_for_flows_whose_work_is_examined(
+    planc, fault, submissions, status
+):
+    plan = Path("plans/tickets.plan")
+    text = plan.read_text().replace("rate   5/s", "operations 1")
+    text = text.replace("call submit(v)\n", "call submit(v)\n" * submissions)
+    steps = ("run customers", fault, "run customers", "heal", "wait 3s", "run customers")
+    plan.write_text(text.replace("run customers for 1s", "\n".join(steps)))
+
+    done = planc("run")
+
+    assert done.status == status, done.out
+    assert ("no `process` flow was completed" in done.out) == bool(status)

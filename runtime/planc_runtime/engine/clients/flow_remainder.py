@@ -49,8 +49,7 @@ class Remainder:
         assert isinstance(flow, Flow)
         looks = takewhile(lambda step: _only_looks(client, step), flow.steps[start:])
         ends = [end for end, step in enumerate(looks, start + 1) if isinstance(step, FlowExpect)]
-        earlier = (each.operation for each in flow.steps[:start] if isinstance(each, FlowCall))
-        has_work = any(not is_read(client, each) for each in earlier)
+        has_work = _has_work(client, flow.steps[:start])
         return cls(workload, name, flow.steps, start, ends[-1]) if ends and has_work else None
 
     @property
@@ -127,6 +126,20 @@ def requests_of(flow: Operation, history: Sequence[Operation]) -> list[Operation
     later = (history[index] for index in range(flow.index + 1, len(history)))
     during = takewhile(lambda o: o.began < flow.ended, later)
     return [o for o in during if o.extra.get(FLOW_PROCESS) == flow.process]
+
+
+def can_be_examined(workload: Workload, stopped: Operation) -> bool:
+    """Return whether a stopped flow has no accepted work, or a remainder that looks at it."""
+    flow, position = workload.client.operations[stopped.f].action, stopped.extra.get(STOPPED_AT)
+    assert isinstance(flow, Flow)
+    return position is not None and (
+        not _has_work(workload.client, flow.steps[:position])
+        or Remainder.of(workload, stopped.f, position) is not None
+    )
+
+
+def _has_work(client: Client, steps: Sequence[_Step]) -> bool:
+    return any(isinstance(each, FlowCall) and not is_read(client, each.operation) for each in steps)
 
 
 def _only_looks(client: Client, step: _Step) -> bool:

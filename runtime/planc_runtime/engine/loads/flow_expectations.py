@@ -12,7 +12,9 @@ from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
-from planc_runtime.engine.state.fault_periods import Period, overlaps_any
+from planc_runtime.engine.clients.flow_remainder import can_be_examined
+from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (
     EXPECT,
@@ -58,11 +60,13 @@ def with_same_flows(workload: Workload, workloads: Iterable[Workload]) -> list[W
     return [e for e in workloads if e.client is workload.client and e.on is workload.on]
 
 
-def are_interrupted(flows: Sequence[Operation], faults: Sequence[Period]) -> bool:
-    """Return whether a fault has stopped the first of some flows, and none was completed."""
-    if not flows or any(o.succeeded for o in flows):
+def are_judged_later(workload: Workload, flows: Sequence[Operation], faults: ActiveFaults) -> bool:
+    """Return whether a trigger has stopped all of a few flows, and their work can be examined."""
+    if workload.operations is None or not flows or any(o.succeeded for o in flows):
         return False
-    return overlaps_any(flows[0].invoked, flows[0].completed or flows[0].invoked, faults)
+    first, periods = flows[0], fault_periods(faults, only_at_steps=True)
+    is_triggered = overlaps_any(first.invoked, first.completed or first.invoked, periods)
+    return is_triggered and all(can_be_examined(workload, o) for o in flows)
 
 
 def flow_verdict(

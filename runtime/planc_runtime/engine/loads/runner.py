@@ -15,7 +15,7 @@ from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.flow_expectations import (
-    are_interrupted,
+    are_judged_later,
     flow_checks,
     flow_verdict,
     flows_of,
@@ -110,8 +110,8 @@ class LoadRunner:
                 limited = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
                 periods = fault_periods(self.faults)
                 flows = flows_of([workload], name, operations)
-                if workload.operations is not None and are_interrupted(flows, periods):
-                    # A fault can stop all of a few flows. `InterruptedFlows` looks at their work.
+                if are_judged_later(workload, flows, self.faults):
+                    # `InterruptedFlows` looks at their work.
                     alike = with_same_flows(workload, self.phases.workloads)
                     flows += [o for o in flows_of(alike, name, self.oplog.history) if o.succeeded]
                 verdict = flow_verdict(

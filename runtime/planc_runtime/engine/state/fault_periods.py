@@ -16,14 +16,16 @@ class Period(NamedTuple):
     end: float
 
 
-def fault_periods(faults: ActiveFaults) -> list[Period]:
+def fault_periods(faults: ActiveFaults, *, only_at_steps: bool = False) -> list[Period]:
     """Return the period of each applied fault, including the time to settle after it."""
     periods = []
     for fault in faults.all:
         start, end = fault.record.start, fault.record.end
         if end is None:
             end = start if fault.kind in INSTANT_FAULTS else inf
-        if fault.record.hold is not InjectionStatus.SKIPPED:
+        if fault.record.hold is not InjectionStatus.SKIPPED and (
+            fault.is_at_step or not only_at_steps
+        ):
             periods.append(Period(start, end + SETTLE))
     return periods
 
