@@ -6,8 +6,9 @@ They are in no history, so they change neither a measure nor the history of a pi
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Collection, Sequence
 from dataclasses import dataclass
+from math import inf
 from typing import Any
 
 from planc_runtime.clients.connect import connect
@@ -21,7 +22,7 @@ from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload
@@ -51,13 +52,7 @@ class FollowUp:
     def is_healed(self) -> bool:
         """Whether there were faults, and the system has everything that it needs to recover."""
         nodes, kinds = self.topology.nodes(), {each.kind for each in self.faults.all}
-        unsure = set[str]()
-        for fault in self.faults.all:
-            # A program cannot know what a failed sync has kept until it starts again.
-            if fault.kind == "fail_fsync":
-                unsure |= {each.machine for each in fault.nodes}
-            elif fault.kind in HEALED_BY_START:
-                unsure -= {each.machine for each in fault.nodes}
+        unsure = is_sync_in_doubt(self.faults.all)
         has_exited = any(e.starts and not (e.running or e.completed) for e in nodes)
         return bool(kinds) and kinds.isdisjoint(_DAMAGING) and not (has_exited or unsure)
 
@@ -95,6 +90,25 @@ class FollowUp:
             await asyncio.sleep(pause)
             pause = min(2 * pause, _LONGEST_PAUSE)
             yield
+
+
+def is_sync_in_doubt(faults: Sequence[ActiveFault]) -> bool:
+    """Return whether a node has not started since its syncs failed.
+
+    Until then a program cannot know what the disk has kept, and may refuse to go on.
+    """
+
+    def last_ends(kinds: Collection[str]) -> dict[str, float]:
+        ends = (
+            (node.machine, inf if fault.record.end is None else fault.record.end)
+            for fault in faults
+            if fault.kind in kinds
+            for node in fault.nodes
+        )
+        return dict(sorted(ends))
+
+    starts = last_ends(HEALED_BY_START)
+    return any(starts.get(node, -inf) < end for node, end in last_ends({"fail_fsync"}).items())
 
 
 def is_read(client: Client, name: str) -> bool:
