@@ -49,6 +49,8 @@ NO_CLAUSES = {
     "allow",
     # For `planc hunt` only; tests/hunt/test_declarations.py checks them.
     *("invariant", "tolerates", "fault_name"),
+    # It runs before the scenarios; tests/lifecycle/test_own_programs.py checks it.
+    "setting_build_command",
     # These need running servers or a Kubernetes cluster; tests/external and tests/kubernetes do.
     *("setting_addresses", "setting_statefulset", "setting_deployment", "setting_selector"),
     *("setting_chart", "setting_manifests", "setting_values", "setting_values_files"),

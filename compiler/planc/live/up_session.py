@@ -24,6 +24,7 @@ from planc.runner.request import RunRequest
 from planc.runner.result import RunResult
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.platform_support import with_backend
 from planc_vocabulary.system_calls.paths import relative_path
 
 BACKENDS = ("local", "docker")
@@ -100,7 +101,7 @@ def require_backend(backend: str) -> None:
     if backend not in BACKENDS:
         raise UsageError(
             f"a cluster cannot stay up on {backend}",
-            "use `--on local` or `--on docker`, whose nodes other programs can reach",
+            f"use {' or '.join(map(with_backend, BACKENDS))}, whose nodes other programs can reach",
         )
 
 

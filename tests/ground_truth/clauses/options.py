@@ -103,6 +103,7 @@ ELSEWHERE = {
     "--check-determinism": "cli/test_determinism.py",
     "--coverage": "cli/test_run_selection.py",
     "--dask": "hunt/test_dask_executor.py",
+    "--hold": "live/test_held_clusters.py",
     "--lf": "cli/test_rerun_and_json.py",
     "--new-baseline": "gates/test_trend.py",
     "--output-format": "cli/test_main.py",

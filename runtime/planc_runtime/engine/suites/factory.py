@@ -19,6 +19,7 @@ from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.targets import InjectsThroughHooks, ManagesPods
 from planc_runtime.plan.entities import Suite
 from planc_runtime.results.summary import NodeSummary
+from planc_vocabulary.platform_support import with_backend
 
 
 async def open_suite(
@@ -35,7 +36,8 @@ async def open_suite(
     world = topology.world
     is_elsewhere = isinstance(world, InjectsThroughHooks | ManagesPods)
     if traits_of(world.name).simulated or is_elsewhere or not isinstance(world, CanExec):
-        what = f"run the command of the workload {suite.name}: use `--on local` or `--on docker`"
+        advice = f"use {with_backend('local')} or {with_backend('docker')}"
+        what = f"run the command of the workload {suite.name}: {advice}"
         raise NotSupported(world.name, what)
     command = SuiteCommand(suite, config, topology, context)
     world.host(command.host)

@@ -23,6 +23,7 @@ from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_vocabulary.network_mode_variable import VARIABLE as VARIABLE
 from planc_vocabulary.network_mode_variable import active_variable
+from planc_vocabulary.platform_support import with_backend
 
 _PACKAGE_ROOT = Path(__file__).resolve().parents[3]
 _BOOTSTRAP_CODE = (
@@ -129,7 +130,7 @@ def weakness(selected: NetworkMode) -> str | None:
     """Describe a mode in which a healthy system can fail, with the remedy."""
     if selected.name in (ROOT, USERNS):
         return None
-    remedy = ", or ".join(fixes(selected)) or "see `planc doctor`, or use `--on docker`"
+    remedy = ", or ".join(fixes(selected)) or f"see `planc doctor`, or use {with_backend('docker')}"
     return (
         f"the network mode was `{selected.name}`, in which nodes share this host's network, their "
         f"names do not resolve, and some faults are missing; for the full network: {remedy}"
