@@ -446,3 +446,31 @@ def test_routes_and_fields_are_found_in_source_code(source: str, path: str, fiel
 
     assert "POST" in hints.paths[path]
     assert list(hints.field_sets[0]) == [field]
+
+
+WORKOUT = json.dumps({"kind": "run", "name": "{{name}}", "laps": [{"metres": 400}]}, indent=2)
+EXAMPLES = {
+    "add.sh": f"curl -X POST $URL/workouts -H 'Authorization: Bearer $TOKEN' -d '{WORKOUT}'",
+    "README.md": f"\ufeff**POST** `/workouts`\r\n```json\r\n{WORKOUT}\r\n```",
+    "postman.json": json.dumps([{"body": {"raw": WORKOUT}, "url": {"raw": "{{url}}/workouts"}}]),
+    "insomnia.json": json.dumps([{"body": {"text": WORKOUT}, "url": "{{ _.url }}/workouts"}]),
+}
+
+
+@pytest.mark.parametrize("file", EXAMPLES)
+def test_a_body_that_cannot_be_guessed_comes_from_an_example(serve, file):
+    app, rows = FastAPI(openapi_url=None), []
+    app.get("/api/workouts")(lambda: rows)
+
+    @app.post("/api/workouts")
+    def add(body: dict):
+        if body.get("kind") != "run" or not body.get("laps") or not body["name"].isalnum():
+            raise HTTPException(400)
+        rows.append(body)
+
+    Path("app.js").write_text("app.post('/api/workouts', add)")
+    Path(file).write_text(EXAMPLES[file], encoding="utf-8")
+
+    entry, _, _ = surveyed(serve(app))
+
+    assert read_backs(entry) == {"POST /api/workouts": "/api/workouts"}

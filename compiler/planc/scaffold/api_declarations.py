@@ -41,6 +41,9 @@ class ApiDeclarations:
         self._login = entry.login if entry.login and entry.login.sign_up else None
         work = [each.completion.seconds for each in entry.operations if each.completion]
         self._work_seconds = max(work, default=0.0)
+        self._write_interval = max(_THINK_SECONDS, 2 * self._work_seconds)
+        self.has_sparse_writes = lead is not None and self._write_interval > 2 * lead / 1000
+        """Whether a slow worker allows so few writes that all come before a load's fault."""
         self.bound = _WORK_BOUND + math.ceil(5 * self._work_seconds) if work else _BOUND
         # Each connection logs in, and a password hash is slow. The final checks open many at once.
         self.bound = max(self.bound, _LOGIN_TIMEOUT) if self._login else self.bound
@@ -181,9 +184,10 @@ class ApiDeclarations:
             yield from self._workload(self._traffic, self._mix, readers, _THINK_SECONDS)
         if self._writes:
             yield "# The writes that must still be readable at the end of a scenario."
-            think = 2 * max(_THINK_SECONDS, 2 * self._work_seconds)
             clients = max(2, len(self._creations))
-            yield from self._workload(self._writes, self._creations, clients, think * clients / 2)
+            yield from self._workload(
+                self._writes, self._creations, clients, self._write_interval * clients
+            )
         if self.changes:
             yield "# A cache must not keep a record that is changed while the cache is cut off."
             yield from self._workload(self.changes, self._changes, changers, _THINK_SECONDS)

@@ -11,11 +11,12 @@ from urllib.parse import parse_qsl, urlencode
 
 from planc.scaffold.request_templates import FIRST_NUMBER, FORM, KEY, Place, Request, filled, leaves
 from planc.scaffold.stack_facts import NEEDS_LOGIN, Login
+from planc.scaffold.survey.body_guesses import PASSWORD
 from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
 from planc.scaffold.survey.http_sender import HttpSender, Response
 from planc.scaffold.survey.path_search import LOG_IN, NO_ROUTE, SIGN_UP, Candidate
 
-_USER, _EMAIL, _PASSWORD = "planctester", "planctester@example.com", "Example-pass1!"
+_USER, _EMAIL = "planctester", "planctester@example.com"
 _USUAL_BODIES = (
     {"email": "", "password": ""},
     {"username": "", "password": ""},
@@ -56,8 +57,10 @@ class AccountLogin:
         """Return the login with placeholders, for a user who has an account."""
         for candidate in self._logins:
             for form in _forms(candidate):
-                request = _with_account(form, "USER", "EMAIL", "PASSWORD")
-                if self._sender.send(request).status not in (0, 415, 422, *NO_ROUTE):
+                # A server may refuse the placeholders before it looks for their account.
+                tried = _with_account(form, _USER, _EMAIL, PASSWORD)
+                if self._sender.send(tried).status not in (0, 415, 422, *NO_ROUTE):
+                    request = _with_account(form, "USER", "EMAIL", "PASSWORD")
                     # RFC 6749 names the field of a login by form.
                     return Login(None, request, ("token" if request.json else "access_token",))
         return None
@@ -76,7 +79,7 @@ class AccountLogin:
     def _accepted(self, candidate: Candidate, user: str = _USER) -> Request | None:
         for form in _forms(candidate):
             for _ in range(MAX_REPAIRS):
-                request = _with_account(form, user, _EMAIL, _PASSWORD)
+                request = _with_account(form, user, _EMAIL, PASSWORD)
                 response = self._sender.send(request)
                 if 200 <= response.status < 400:
                     return request

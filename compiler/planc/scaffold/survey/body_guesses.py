@@ -8,9 +8,13 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import quote
 
-from planc.scaffold.request_templates import FORM, NUMBER, Request, varied_bodies
+from planc.scaffold.request_templates import FORM, NUMBER, Request, is_unique, varied_bodies
+from planc.scaffold.survey.source_hints import SourceHints
 
-_MAX_FIELDS, _MAX_SETS = 16, 5
+PASSWORD = "Example!Pass19"
+"""The usual rules demand a special character, and allow only a few."""
+_MAX_FIELDS, _MAX_SETS, _MAX_EXAMPLES = 16, 5, 3
+_VARIABLE = re.compile(r"\{\{|\$[{A-Za-z]")
 _COMMON = dict.fromkeys(("name", "title", "text", "description", "content", "value"), "")
 _SET_BY_SERVER = re.compile(r"(?i)_?id|__v|(created|updated|deleted|modified)_?(at|on|date)?")
 _BY_TYPE = (
@@ -25,7 +29,7 @@ _BY_NAME = (
     (r"(?i)ur[li]$|link$", "https://example.com/"),
     (r"(?i)(?<!up)(?<!candi)date$|^dob$", "2030-01-31"),
     (r"_at$|[a-z]At$|(?i:time(stamp)?$)", "2030-01-31T12:00:00Z"),
-    (r"(?i)password", "Example-pass1"),
+    (r"(?i)password", PASSWORD),
 )
 _BY_NAME_WITHOUT_TYPE = (
     (r"^(is_|is[A-Z])|^(completed?|done|active|published|enabled)$", False),
@@ -34,10 +38,11 @@ _BY_NAME_WITHOUT_TYPE = (
 )
 
 
-def guessed_writes(
-    request: Request, listing: Any, field_sets: Sequence[Mapping[str, str]]
-) -> Iterator[Request]:
+def guessed_writes(request: Request, listing: Any, hints: SourceHints) -> Iterator[Request]:
     """Yield a request with each likely body. `listing` is the response to a GET of its path."""
+    for given in hints.examples_for(request.path)[:_MAX_EXAMPLES]:
+        yield from (replace(request, json=[each]) for each in _templates(given))
+    field_sets = hints.fields_for(request.path)
     types = {name: kind for each in field_sets for name, kind in each.items() if kind}
     listed = {name: type(value).__name__ for name, value in _first_row(listing).items()}
     merged = {name: "" for each in field_sets[:_MAX_SETS] for name in each}
@@ -52,6 +57,18 @@ def guessed_writes(
         yield form_request(request, example)
     for example in examples[:2]:
         yield replace(request, json=varied_bodies({"id": "example", **example})[:1])
+
+
+def _templates(given: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    """Vary all texts of a project's example, and then one at a time, since some may be choices."""
+    example = {
+        name: example_for(name) if isinstance(value, str) and _VARIABLE.search(value) else value
+        for name, value in given.items()
+        if not _SET_BY_SERVER.fullmatch(name)
+    }
+    yield (varied := varied_bodies(example)[0])
+    names = [name for name, value in varied.items() if is_unique(value)]
+    yield from ({**example, name: varied[name]} for name in names[:_MAX_EXAMPLES])
 
 
 def form_request(

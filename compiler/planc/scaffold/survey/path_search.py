@@ -118,7 +118,7 @@ def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> 
     for method, path in (*targets[:_MAX_WRITES], *logins[:_MAX_WRITES]):
         if not any(each.forms[0].label == f"{method} {path}" for each in forms):
             listing = probe.get(path).json if path in live else None
-            guesses = guessed_writes(_request(method, path), listing, hints.fields_for(path))
+            guesses = guessed_writes(_request(method, path), listing, hints)
             found.append(Candidate(list(guesses), is_documented=False))
     keyed = [each for each in paths if each.count(KEY) == 1]
     return found + [Candidate([_request("GET", each)], is_documented=False) for each in keyed]
@@ -128,7 +128,7 @@ def described(request: Request, hints: SourceHints) -> Candidate:
     """Return the candidate for an operation of a description, which may omit the body's fields."""
     forms = with_varied_bodies(request)
     if request.json == [{}]:
-        forms = [*guessed_writes(replace(request, json=[]), None, hints.fields_for(request.path))]
+        forms = [*guessed_writes(replace(request, json=[]), None, hints)]
         forms = [*(each for each in forms if each.json), request]
     return Candidate(forms, is_guessed=request.json == [{}])
 

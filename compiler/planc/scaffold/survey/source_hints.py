@@ -10,9 +10,11 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from planc.scaffold.api_discovery import project_files
 from planc.scaffold.request_templates import KEY
+from planc.scaffold.survey.example_bodies import SUFFIXES, Example, examples_in
 
 _SUFFIX = re.compile(
     r"\.(py|[mc]?js|[jt]sx|ts|vue|svelte|go|rs|java|kt|scala|groovy|[cf]s|rb|php|exs?|clj|swift|dart"
@@ -68,6 +70,10 @@ class SourceHints:
     """For each file that reads or declares fields, their names with their types, if known."""
     types: dict[str, dict[str, str]] = field(default_factory=dict)
     """The fields of each class or struct, by its name in lower case."""
+    examples: list[Example] = field(default_factory=list)
+
+    def examples_for(self, path: str) -> list[dict[str, Any]]:
+        return [body for end, body in self.examples if end and path.rstrip("/").endswith(end)]
 
     def fields_for(self, path: str) -> list[dict[str, str]]:
         """Return the sets of fields, starting with the types that are named like a path."""
@@ -80,20 +86,24 @@ class SourceHints:
 def read_source_hints(folders: Iterable[Path]) -> SourceHints:
     hints = SourceHints()
     files = dict.fromkeys(path for folder in folders for path in _source_files(folder))
-    for path in list(files)[:_MAX_FILES]:
+    for path in sorted(files, key=lambda each: each.suffix in SUFFIXES)[:_MAX_FILES]:
         try:
-            if path.stat().st_size <= _MAX_BYTES:
-                add_hints(hints, path.read_text("utf-8", "replace"))
+            if path.stat().st_size > _MAX_BYTES:
+                continue
+            text = path.read_text("utf-8-sig", "replace")
         except OSError:
             continue
+        if path.suffix in SUFFIXES:
+            hints.examples += examples_in(text)
+        else:
+            add_hints(hints, text)
     return hints
 
 
 def _source_files(folder: Path) -> Iterator[Path]:
     for path in [folder] if folder.is_file() else project_files(folder):
-        is_source = _SUFFIX.fullmatch(path.suffix) and not _NOT_SERVED.search(
-            path.relative_to(folder).as_posix()
-        )
+        is_known = _SUFFIX.fullmatch(path.suffix) or path.suffix in SUFFIXES
+        is_source = is_known and not _NOT_SERVED.search(path.relative_to(folder).as_posix())
         if is_source and not path.is_symlink() and path.is_file():
             yield path
 
