@@ -225,6 +225,6 @@ class Triage:
         valid = [
             e for e in failure.result.violations if (location, e.key) not in self._invalid_checks
         ]
-        if failure.is_schedule and valid:
+        if valid and (failure.is_schedule or failure.trial.is_at_points):
             with self._lock:
                 self._stats.duplicates += 1

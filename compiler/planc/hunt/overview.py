@@ -30,7 +30,9 @@ def overview_lines(
     models = tuple(
         replace(
             model,
-            unclaimed=(model.unclaimed | model.unclaimed_in_incidents).difference(unsupported),
+            unclaimed=model.unclaimed.union(
+                model.unclaimed_in_incidents, model.unclaimed_at_points if base.operations else ()
+            ).difference(unsupported),
         )
         for base in bases
         for model in base.fault_models

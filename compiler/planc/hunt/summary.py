@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.plurals import plural
+from planc.hunt.points.coverage import overall_statement
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc_runtime.results.failure_points import TrialOutcome
@@ -76,8 +77,7 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
         yield from stats.opening.terminal_lines()
     lines = [each.statement() for each in stats.points]
     if lines and not stats.only_points:
-        complete = sum(each.is_complete for each in stats.points)
-        lines = [f"failure points: complete for {complete} of {len(lines)} operations and starts"]
+        lines = [overall_statement(stats.points)]
     if stats.unsupported and not stats.only_points:
         kinds = ", ".join(stats.unsupported).replace("_", " ")
         lines.append(f"not injected, because the backend lacks them: {kinds}")

@@ -13,7 +13,7 @@ import pytest
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.points.coverage import PointCoverage
+from planc.hunt.points.coverage import PointCoverage, overall_statement
 from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
 from planc.hunt.points.stage import PointsStage
@@ -188,3 +188,21 @@ def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path
     assert "<h1>Failure points: inconclusive" in page
     assert (page.count('data-outcome="untried"'), "<script>" in page) == (2, False)
     assert 'type="inconclusive"' in (tmp_path / "out/junit.xml").read_text()
+
+
+def test_a_whole_hunt_names_the_outcomes_that_it_never_tried():
+    trials = [
+        crash(0).model_copy(update=changes)
+        for changes in (
+            {"outcome": Outcome.PASSED},
+            {},
+            {"kind": "fill_disk"},
+            {"kind": "fill_disk", "partial": "short write"},
+        )
+    ]
+    known = Exploration.model_construct(assignment=None, trials=trials, is_traced=True)
+
+    assert overall_statement([PointCoverage("write", known)]) == (
+        "failure points: complete for 0 of 1 operations and starts, with 1 of 4 known trials; "
+        "`--points` gives them all the time; never tried: full disk, short write"
+    )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from planc.hunt.plurals import plural
@@ -210,6 +210,28 @@ _RANKS = (
     TrialOutcome.SKIPPED,
     TrialOutcome.PASSED,
 )
+
+
+def overall_statement(subjects: Sequence[PointCoverage]) -> str:
+    """Return one line for a hunt of which the points are only a part."""
+    trials = [trial for each in subjects for trial in each.trials]
+    decided = [each for each in trials if each.outcome in _DECIDED]
+    complete = sum(each.is_complete for each in subjects)
+    parts = [
+        f"failure points: complete for {complete} of {len(subjects)} operations and starts, "
+        f"with {len(decided)} of {plural(len(trials), 'known trial')}"
+    ]
+    if any(each.is_cut_short for each in subjects):
+        parts.append("`--points` gives them all the time")
+    tried = set(map(_outcome_name, decided))
+    if untried := [e for e in dict.fromkeys(map(_outcome_name, trials)) if e not in tried]:
+        parts.append(f"never tried: {', '.join(untried)}")
+    return "; ".join(parts)
+
+
+def _outcome_name(trial: PointTrial) -> str:
+    partial = parse_outcome(trial.kind, trial.partial) if trial.partial else None
+    return str(partial.outcome) if partial else FAULT_NAMES[trial.kind]
 
 
 def describe_trial(trial: PointTrial, point: Point) -> str:
