@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from planc.cli.console import print_line
 from planc.live.held_cluster import HeldCluster
@@ -14,6 +15,7 @@ from planc.live.input_lines import InputLines
 from planc.live.statement_compiler import CompileError, PlanSnapshot
 from planc.runner.report_dir import display_path
 from planc_runtime.remote.tunnel import HeldNode
+from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 
 _EXIT = "exit"
 _EARLIER_LINES = 10
@@ -101,9 +103,15 @@ class ClusterConsole:
 
 def _row(cluster: HeldCluster, node: HeldNode) -> str:
     ports = node["ports"]
-    urls = (cluster.url(node, port) + f" ({port})" * (len(ports) > 1) for port in ports)
+    urls = (_address(cluster, node, port) + f" ({port})" * (len(ports) > 1) for port in ports)
     state = f"pid {node['pid']}" if node["is_up"] else "down"
     return "  ".join([_label(cluster, node), *urls, state, display_path(cluster.log_of(node))])
+
+
+def _address(cluster: HeldCluster, node: HeldNode, port: str) -> str:
+    """Return a URL, or only the host and the port for the usual port of a database."""
+    url, protocol = cluster.url(node, port), WELL_KNOWN_NAMES.get(node["ports"][port], "http")
+    return url if protocol in ("http", "https", "etcd") else urlsplit(url).netloc
 
 
 def _label(cluster: HeldCluster, node: HeldNode) -> str:
