@@ -1,17 +1,17 @@
-"""Confirms without planc what hunts have found in the fixed versions of some pairs.
+"""Confirms without planc what hunts have found in the fixed and current versions of some pairs.
 
-    python -m tests.benchmarks.real_bugs.other_bugs [NAME ...]
+    python -m tests.benchmarks.real_bugs.other_bugs fixed|current [NAME ...]
 
 Each case runs a pair's application on the loopback interface, first without its fault.
 """
 
 from __future__ import annotations
 
+import argparse
 import os
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -46,6 +46,11 @@ def within(seconds, condition):
     return holds
 
 
+def kill(process):
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+
+
 def load(port, seconds):
     with ThreadPoolExecutor(16) as pool:
         for _ in range(seconds):
@@ -54,12 +59,16 @@ def load(port, seconds):
 
 
 class Proxy:
-    """Forwards connections. Those in `silent` stay open and carry nothing."""
+    """Forwards connections. Those in `silent` stay open and carry nothing.
+
+    A connection falls silent when its client sends the bytes in `trap`.
+    """
 
     def __init__(self, target):
         self._listener = socket.create_server((HOST, 0))
         self.port, self.sockets, self.silent = self._listener.getsockname()[1], [], set()
         self.resets_senders = False
+        self.trap, self.trapped = None, threading.Event()
         threading.Thread(target=self._accept, args=(target,), daemon=True).start()
 
     def _accept(self, target):
@@ -72,6 +81,9 @@ class Proxy:
     def _pump(self, source, sink, is_from_client):
         with suppress(OSError):
             while data := source.recv(65536):
+                if is_from_client and self.trap and self.trap in data:
+                    self.silent.add(source)
+                    self.trapped.set()
                 if source not in self.silent:
                     sink.sendall(data)
                 elif self.resets_senders and is_from_client:
@@ -88,14 +100,18 @@ class Proxy:
 class Site(ExitStack):
     """A copy of an application, with loopback addresses in place of the names of its clusters."""
 
-    def install(self, pair, replacements):
-        self.lib = INSTALLED / f"{pair}-fixed"
+    def __init__(self, version):
+        super().__init__()
+        self.version = version
+
+    def install(self, pair, replacements, file="app.py"):
+        self.lib = INSTALLED / f"{pair}-{self.version}"
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
-        text = (self.lib / "app.py").read_text()
+        text = (self.lib / file).read_text()
         for old, new in replacements.items():
             assert old in text
             text = text.replace(old, new)
-        (self.folder / "app.py").write_text(text)
+        (self.folder / file).write_text(text)
 
     def start(self, *command, **variables):
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
@@ -104,7 +120,7 @@ class Site(ExitStack):
             [*map(str, command)], cwd=self.folder, env=env, process_group=0, **quiet
         )
         self.enter_context(process)
-        self.callback(os.killpg, process.pid, signal.SIGKILL)
+        self.callback(kill, process)
         return process
 
     def module(self, *arguments, **variables):
@@ -124,9 +140,12 @@ def httpcore_stall(site):
     site.uvicorn("app", web)
     load(web, 6)
     assert within(15, lambda: works(web))
-    dependency.send_signal(signal.SIGSTOP)
-    load(web, 6)
-    dependency.send_signal(signal.SIGCONT)
+    # A connection leaks only if its request is cancelled at one step.
+    for _ in range(5):
+        dependency.send_signal(signal.SIGSTOP)
+        load(web, 6)
+        dependency.send_signal(signal.SIGCONT)
+        load(web, 2)
     return within(15, lambda: works(web))
 
 
@@ -139,48 +158,86 @@ def uvicorn_workers(site):
     return within(15, lambda: works(web))
 
 
-def celery(site):
-    """Return the worker's proxy, a function that submits a job, and a check that all are done."""
-    redis, web, acknowledged = free_port(), free_port(), set()
-    proxy = Proxy(redis)
-    site.install(
-        "celery", {"broker:6379": f"{HOST}:{proxy.port}", '"broker"': f'"{HOST}", {proxy.port}'}
-    )
-    site.start("redis-server", "--bind", HOST, "--port", redis)
-    site.module("app", f"{HOST}:{web}", CELERY_BROKER_URL=f"redis://{HOST}:{redis}/0")
-    site.module("celery", "-A", "app", "worker", "-c", 1)
+class Queue:
+    """An application with jobs, whose worker reaches Redis through a proxy."""
 
-    def submit():
+    def __init__(self, site, pair):
+        self._redis, self._web, self._acknowledged = free_port(), free_port(), set()
+        self.proxy = Proxy(self._redis)
+        port, web = self.proxy.port, f"{HOST}:{self._web}"
+        if pair == "celery":
+            site.install(pair, {"broker:6379": f"{HOST}:{port}", '"broker"': f'"{HOST}", {port}'})
+            site.module("app", web, CELERY_BROKER_URL=f"redis://{HOST}:{self._redis}/0")
+            self._start = lambda: site.module("celery", "-A", "app", "worker", "-c", 1)
+        elif pair == "rq":
+            site.install(pair, {'"broker"': f'"{HOST}", {self._redis}'})
+            site.module("app", web)
+            self._start = lambda: site.module("rq.cli", "worker", "--url", f"redis://{HOST}:{port}")
+        else:
+            changes = {'"broker"': f'"{HOST}", port: {port}', "./server": "server"}
+            site.install(pair, changes, "app.js")
+            path = f"{site.lib}:{site.lib}/node_modules"
+            self._start = lambda: site.start("node", "app.js", web, NODE_PATH=path)
+        site.start("redis-server", "--bind", HOST, "--port", self._redis)
+        self._worker = self._start()
+        assert within(60, self.submit)
+        assert within(60, self.is_done)
+
+    def submit(self):
         name = str(time.monotonic_ns())
-        acknowledged.update([name] if works(web, "/submit", name) else [])
-        return name in acknowledged
+        self._acknowledged.update([name] if works(self._web, "/submit", name) else [])
+        return name in self._acknowledged
 
-    def is_done():
-        command = ["redis-cli", "-h", HOST, "-p", str(redis), "smembers", "done"]
-        return acknowledged <= set(subprocess.check_output(command, text=True).split())
+    def is_done(self):
+        command = ["redis-cli", "-h", HOST, "-p", str(self._redis), "smembers", "done"]
+        return self._acknowledged <= set(subprocess.check_output(command, text=True).split())
 
-    assert within(60, submit)
-    assert within(60, is_done)
-    return proxy, submit, is_done
+    def survives_crash_before(self, command):
+        """The wait outlasts the timeouts after which these packages look for abandoned jobs."""
+        time.sleep(2)
+        self.proxy.trap = command
+        assert self.submit()
+        assert self.proxy.trapped.wait(30)
+        kill(self._worker)
+        self.proxy.trap = None
+        self._worker = self._start()
+        assert within(60, self.submit)
+        return within(150, self.is_done)
 
 
 def celery_silence(site):
     """A worker waits for a reply on a connection that the broker has forgotten."""
-    proxy, submit, is_done = celery(site)
-    proxy.silent, proxy.resets_senders = set(proxy.sockets), True
+    queue = Queue(site, "celery")
+    queue.proxy.silent, queue.proxy.resets_senders = set(queue.proxy.sockets), True
     time.sleep(2)
-    assert within(10, submit)
-    return within(30, is_done)
+    assert within(10, queue.submit)
+    return within(30, queue.is_done)
 
 
 def celery_lost_reply(site):
     """A job is lost if its connection ends after the broker has handed it out."""
-    proxy, submit, is_done = celery(site)
+    queue = Queue(site, "celery")
+    proxy = queue.proxy
     proxy.silent = set(proxy.sockets[1::2])
     threading.Timer(0.5, proxy.close, [[*proxy.sockets]]).start()
     for _ in range(3):
-        submit()
-    return within(30, is_done)
+        queue.submit()
+    return within(30, queue.is_done)
+
+
+def celery_crash(site):
+    """A job is lost if the worker dies between taking it and recording it as unacknowledged."""
+    return Queue(site, "celery").survives_crash_before(b"ZADD")
+
+
+def rq_crash(site):
+    """A job is not run again if the worker dies after taking it."""
+    return Queue(site, "rq").survives_crash_before(b"HGETALL")
+
+
+def bullmq_crash(site):
+    """The job of a dead worker runs again only when its lock has expired."""
+    return Queue(site, "bullmq").survives_crash_before(b"sadd")
 
 
 def sqlalchemy_orphans(site):
@@ -206,9 +263,19 @@ def sqlalchemy_orphans(site):
     return within(15, lambda: int(subprocess.check_output(psql)) <= 5)
 
 
-CASES = (httpcore_stall, sqlalchemy_orphans, uvicorn_workers, celery_silence, celery_lost_reply)
+BOTH = (httpcore_stall, celery_silence, celery_lost_reply)
+CASES = {
+    "fixed": (*BOTH, sqlalchemy_orphans, uvicorn_workers),
+    "current": (*BOTH, celery_crash, rq_crash, bullmq_crash),
+}
 
 if __name__ == "__main__":
-    for case in (each for each in CASES if each.__name__ in (sys.argv[1:] or [each.__name__])):
-        with Site() as new_site:
-            print(f"{case.__name__}: {'recovered' if case(new_site) else 'confirmed'}", flush=True)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("version", choices=CASES)
+    parser.add_argument("names", nargs="*", metavar="NAME")
+    options = parser.parse_args()
+    for case in CASES[options.version]:
+        if case.__name__ in options.names or not options.names:
+            with Site(options.version) as new_site:
+                result = "recovered" if case(new_site) else "confirmed"
+            print(f"{case.__name__}: {result}", flush=True)
