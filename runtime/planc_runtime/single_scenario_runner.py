@@ -8,9 +8,10 @@ same progress line that the plug-in writes.
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from contextlib import nullcontext
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
@@ -18,7 +19,7 @@ from planc_runtime.parent_watchdog import start_watchdog
 from planc_runtime.plan.scenario import DECLARATION
 from planc_runtime.pytest_plugin.collection import import_generated
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
-from planc_runtime.results.progress_messages import ScenarioResult, encode
+from planc_runtime.results.progress_messages import ImageAdvanced, ScenarioResult, encode
 from planc_runtime.session_request import SessionRequest
 
 
@@ -27,6 +28,16 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     assert request.watchdog_fd is not None
     assert request.progress is not None
     start_watchdog(request.watchdog_fd)
+    progress = Path(request.progress)
+
+    def report(message: ImageAdvanced | ScenarioResult) -> None:
+        with progress.open("a", encoding="utf-8", errors="replace") as file:
+            file.write(encode(message) + "\n")
+
+    def report_builds(event: Mapping[str, Any]) -> None:
+        if event.get("milestone"):
+            report(ImageAdvanced("", event["text"], milestone=True))
+
     options = Options(
         backend=request.backend,
         reports=request.reports,
@@ -34,6 +45,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         verdict_only=True,
         run_id=request.run_id,
         allow_hosts=tuple(request.allow_hosts),
+        progress=None if request.backend == "sim" else report_builds,
         stop_at=request.stop_at,
         quick_until=request.quick_until,
         points=Path(request.points) if request.points else None,
@@ -46,5 +58,5 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     with nullcontext() if request.backend == "sim" else host_lock(Path(), exclusive=exclusive):
         summary, folder = run_scenario(declaration, {}, options, Test(name))
     result = ScenarioResult.of(name, summary, folder.relative_to(request.reports).as_posix())
-    Path(request.progress).write_text(encode(result) + "\n", encoding="utf-8", errors="replace")
+    report(result)
     os._exit(0)

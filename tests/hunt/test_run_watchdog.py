@@ -18,7 +18,7 @@ def test_waiting_for_a_cpu_counts_only_in_real_time(monkeypatch, backend, counte
     monkeypatch.setattr(run_watchdog, "time", SimpleNamespace(monotonic=lambda: next(clock)))
     monkeypatch.setattr(run_watchdog, "seconds_waiting_for_cpu", lambda pid: 360.0)
     seen: list[float] = []
-    watchdog = run_watchdog.RunWatchdog(seen.append, backend)
+    watchdog = run_watchdog.RunWatchdog(seen.append, backend, print)
     watchdog.session = SimpleNamespace(stops=0, pid=1)
     for _ in range(2):
         watchdog.tick(RunProgress())

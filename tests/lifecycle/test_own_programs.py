@@ -94,7 +94,9 @@ def test_a_failed_build_ends_a_hunt_with_its_output(project, capsys):
 
     assert main(["hunt", "--on", "local"]) == 2
 
-    assert "    undefined" in capsys.readouterr().err
+    output = capsys.readouterr()
+    assert "building app: sh build.sh" in output.out
+    assert "    undefined" in output.err
     assert Path("builds").read_text() == "once\n"
     assert not Path("plans/found").exists()
 

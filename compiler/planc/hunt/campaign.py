@@ -76,6 +76,8 @@ class HuntResult:
 class HuntObserver(Protocol):
     def tick(self, stats: HuntStats) -> None: ...
 
+    def notice(self, text: str) -> None: ...
+
     def found(self, finding: Finding, report: Path | None) -> None: ...
 
 
@@ -139,6 +141,7 @@ class Hunt:
                     allow_hosts=request.allow_hosts,
                 )
             )
+            local.on_notice = observer.notice
             executor: TrialExecutor = local
             workers = default_workers(request.backend)
             if request.dask_address is not None:

@@ -30,7 +30,8 @@ def seconds_waiting_for_cpu(pid: int | None) -> float:
 
 
 class RunWatchdog(SilentObserver):
-    def __init__(self, cancel: Cancel, backend: str) -> None:
+    def __init__(self, cancel: Cancel, backend: str, on_notice: Callable[[str], None]) -> None:
+        self._on_notice = on_notice
         self.session: PytestSession | None = None
         self._cancel = cancel
         self._grace = _SIM_GRACE if backend == "sim" else _REAL_GRACE
@@ -41,6 +42,8 @@ class RunWatchdog(SilentObserver):
     def tick(self, progress: RunProgress) -> None:
         session, now = self.session, time.monotonic()
         assert session is not None
+        while progress.notices:
+            self._on_notice(progress.notices.pop(0))
         # The time that a run has waited for its turn does not count.
         self._started = self._started or now
         seconds = now - self._started

@@ -7,7 +7,7 @@ from __future__ import annotations
 import posixpath
 import shutil
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -88,6 +88,8 @@ class LocalTrialExecutor:
         self.backend = backend
         self._allow_hosts = tuple(allow_hosts)
         self.stops = 0
+        self.on_notice: Callable[[str], None] = lambda _: None
+        """Receives the news of builds, from the thread of their run."""
         has_conftest = (project.root / "conftest.py").exists()
         self._without_pytest = backend in ("sim", "local") and not has_conftest
         self._project = project
@@ -219,7 +221,7 @@ class LocalTrialExecutor:
     def _execute(
         self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
     ) -> TrialResult:
-        watchdog = RunWatchdog(cancel, self.backend)
+        watchdog = RunWatchdog(cancel, self.backend, self.on_notice)
         session = watchdog.session = self._runner.session(request, watchdog)
         self._sessions[session] = is_replay
         try:

@@ -184,7 +184,7 @@ def read_trial_result(
         old_programs=tuple(summary.old_programs),
         is_aborted=ResultKind.ABORTED in kinds,
         has_unusable_suite=ResultKind.SUITE_UNUSABLE in kinds,
-        left_out=tuple(e for each in summary.expectations for e in each.data.get(LEFT_OUT, ())),
+        left_out=_left_out(summary),
         is_vacuous=bool(undecided) and kinds <= _LACK_OF_LOAD,
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
@@ -223,8 +223,13 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
                 fault_count=len(summary.faults),
                 folder=path.parent,
                 rounds=rounds,
+                left_out=_left_out(summary),
             )
     return TrialResult("interrupted")
+
+
+def _left_out(summary: ScenarioSummary) -> tuple[tuple[str, str], ...]:
+    return tuple(e for each in summary.expectations for e in each.data.get(LEFT_OUT, ()))
 
 
 def _statements(plan: PlanFile) -> dict[str, n.Node]:

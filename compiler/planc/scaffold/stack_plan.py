@@ -189,7 +189,8 @@ class StackPlan:
         if self.gaps:
             yield from ("", "# `planc init` did not see the following, so a run is inconclusive.")
             yield "# Fix the stack and generate the plan again, or delete a line to accept its gap."
-            states = (f"{printable(each)} (not seen by planc init)" for each in self.gaps)
+            advice = "not seen by planc init: fix that and generate the plan again"
+            states = (f"{printable(each)} ({advice})" for each in self.gaps)
             yield from (f"expect reached {literal(each)}" for each in states)
         yield "}"
 

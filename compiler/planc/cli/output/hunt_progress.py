@@ -21,6 +21,7 @@ _CLEAR_LINE = "\r\x1b[K"
 class HuntProgress:
     def __init__(self) -> None:
         self._interactive = sys.stdout.isatty() and colored(sys.stdout) and not os.environ.get("CI")
+        self._notices: set[str] = set()
         self._next_update = time.monotonic() + (0.0 if self._interactive else _LOG_INTERVAL)
 
     def tick(self, stats: HuntStats) -> None:
@@ -37,6 +38,13 @@ class HuntProgress:
                 print(_CLEAR_LINE + line, end="", flush=True)
             else:
                 print(line, flush=True)
+
+    def notice(self, text: str) -> None:
+        """Print a line once, although each run may report it."""
+        if text not in self._notices:
+            self._notices.add(text)
+            self.clear()
+            print(text, flush=True)
 
     def found(self, finding: Finding, report: Path | None) -> None:
         self.clear()

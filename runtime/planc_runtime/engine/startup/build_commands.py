@@ -46,8 +46,11 @@ def build_once(service: Service, config: ScenarioConfig) -> None:
         with _locked(record.parent):
             if (result := _read(record)) is None:
                 _announce(f"building {service.name}: {shlex.join(argv)}", config)
+                began = time.monotonic()
                 result = run_build((program, *argv[1:]), config.root)
                 _write(record, result)
+                if not result.failure:
+                    _announce(f"built {service.name} ({time.monotonic() - began:.1f} s)", config)
     if result.failure:
         message = f"{subject} failed: `{shlex.join(argv)}` {result.failure}"
         raise BuildFailed(message, help=_excerpt(result.output, config.folder / "build.log"))

@@ -229,11 +229,12 @@ class SuiteRunner:
             verdict = last.verdict(Result.INCONCLUSIVE, doubt)
         else:
             left_out = self._baseline.left_out
-            verdict = Verdict(Result.PASSED, _passed(last), data={LEFT_OUT: [*left_out.items()]})
+            verdict = Verdict(Result.PASSED, _passed(last))
             remark = f"left out, because they fail without a fault: {listed(left_out)}"
             if left_out and remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)
-        self._record(verdict, Concern.LIVENESS)
+        data = {**verdict.data, LEFT_OUT: [*self._baseline.left_out.items()]}
+        self._record(replace(verdict, data=data), Concern.LIVENESS)
 
     async def _missed_since(self, since: float) -> set[str]:
         """Return the tests that fail in every execution after a time, until the bound."""
