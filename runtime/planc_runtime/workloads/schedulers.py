@@ -10,6 +10,7 @@ In a closed loop, each client sends its next operation when the previous one com
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 import math
 from collections import deque
@@ -57,7 +58,7 @@ class ClosedLoop:
     def idle(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         if self._think > 0:
-            client.wake(self._think)
+            self._pause(client, now, self._think)
         elif now < self._end_time and self._load.sent < self._most:
             self.until = self._end_time
             client.send_next(now, now)
@@ -66,7 +67,13 @@ class ClosedLoop:
 
     def failed(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
-        client.wake(max(self._think, BACK_OFF))
+        self._pause(client, now, max(self._think, BACK_OFF))
+
+    def _pause(self, client: Client, now: float, seconds: float) -> None:
+        if self._run.spec.ends_on_time and now + seconds >= self._end_time:
+            asyncio.get_running_loop().call_later(max(0.0, self._end_time - now), self._retire)
+        else:
+            client.wake(seconds)
 
     async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
         """See `Scheduler`. A closed loop has no rate."""

@@ -163,6 +163,8 @@ class LoadSpec:
     """True if a clump has at most two operations."""
     shares_keys: bool = False
     """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
+    ends_on_time: bool = False
+    """False if the load also waits for its clients' last `think`, as the histories of seeds do."""
 
     @property
     def key_prefix(self) -> str:

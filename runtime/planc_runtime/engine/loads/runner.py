@@ -38,7 +38,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import seeks_conditions
+from planc_runtime.engine.state.version_switches import aligns_loads, seeks_conditions
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -162,7 +162,7 @@ class LoadRunner:
         """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
         `until`.
         """
-        spec = self._spec(workload, rate)
+        spec = replace(self._spec(workload, rate), ends_on_time=aligns_loads(self.config))
         _check_limits(spec, seconds if until is None else None)
         spec = replace(spec, values=replace(spec.values, generated=generated))
         spec = self.reserved_keys.with_evidence(spec, workload, seconds)

@@ -21,3 +21,11 @@ def keeps_evidence(config: ScenarioConfig) -> bool:
 def seeks_conditions(config: ScenarioConfig) -> bool:
     """Return whether clients return to restarted nodes."""
     return is_at_least(SEEKS_CONDITIONS, config)
+
+
+def aligns_loads(config: ScenarioConfig) -> bool:
+    """Return whether a block begins after its clients' logins, and cuts their last `think` short.
+
+    Either would change the histories of every simulator so far.
+    """
+    return simulator_version(config.declaration, config.options) is None

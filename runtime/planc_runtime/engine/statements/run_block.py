@@ -22,6 +22,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
+from planc_runtime.engine.state.version_switches import aligns_loads
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
@@ -224,8 +225,8 @@ class BlockRunner:
                     record.start = self._context.now()
                     running.injector.end_at(record.start + seconds)
                 loads = []
-                if any(each.client.program is not None for each in workloads):
-                    # Programs can take seconds to start, and no fault may come before the load.
+                if any(map(self._starts_slowly, workloads)):
+                    # No fault may come before the load.
                     loads = drive(start := asyncio.Barrier(len(workloads) + 1))
                     self._phases.load_since = None
                     await start.wait()
@@ -269,6 +270,11 @@ class BlockRunner:
             await uninterruptible(running.injector.heal_injected())
         if timeout_error is not None:
             raise timeout_error
+
+    def _starts_slowly(self, workload: Workload) -> bool:
+        """Programs can take seconds to start, and so can the password hashes of logins."""
+        logs_in = workload.client.token is not None and aligns_loads(self._config)
+        return logs_in or workload.client.program is not None
 
     def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:
         """Report the statements that the end of the block leaves unexecuted."""
