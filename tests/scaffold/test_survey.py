@@ -474,3 +474,12 @@ def test_a_body_that_cannot_be_guessed_comes_from_an_example(serve, file):
     entry, _, _ = surveyed(serve(app))
 
     assert read_backs(entry) == {"POST /api/workouts": "/api/workouts"}
+
+
+def test_a_queued_record_may_wait_for_the_jobs_ahead_of_it():
+    states = iter(["queued"] * 8)
+
+    def create():
+        return {"status": "queued"}, lambda: {"status": next(states, "done")}
+
+    assert background_work.find_completion(create, [{}], patience=0, backlog=60).value == "done"

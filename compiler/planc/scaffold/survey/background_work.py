@@ -33,8 +33,13 @@ Create = Callable[[], tuple[Any, Callable[[], Any]]]
 """Creates a record. Returns the JSON of the response, and a function that reads the record."""
 
 
-def find_completion(create: Create, sent: Any, patience: float) -> Completion | None:
-    """Return the state that finished records reach and keep. `sent` is the request's body."""
+def find_completion(
+    create: Create, sent: Any, patience: float, backlog: float = 0.0
+) -> Completion | None:
+    """Return the state that finished records reach and keep. `sent` is the request's body.
+
+    A record that says that it waits gets `backlog` more seconds, for the jobs ahead of it.
+    """
     began = time.monotonic()
     response, read = create()
     # A field that the write itself sets says nothing about a worker.
@@ -47,8 +52,9 @@ def find_completion(create: Create, sent: Any, patience: float) -> Completion | 
     if not (first := (earliest := progress(read())) | progress(response)):
         return None
     at_once = list(_finished({}, first))
-    is_open = any(each is False or _WAITING.fullmatch(str(each)) for each in first.values())
-    patience = patience if is_open or not at_once else 0
+    is_queued = any(_WAITING.fullmatch(str(each)) for each in first.values())
+    is_open = is_queued or any(each is False for each in first.values())
+    patience = patience + backlog * is_queued if is_open or not at_once else 0
     # The stack may lose the first job.
     reads = [read, *(create()[1] for _ in range(_FIRST_SAMPLE - 1))]
     while True:

@@ -50,6 +50,8 @@ _VISIBLE_WITHIN = 3.0
 """Seconds in which a write that goes through a queue must become readable."""
 _WORK_WITHIN, _INLINE_WORK_WITHIN = 20.0, 1.5
 """Seconds in which the work that a write causes must be done, with and without a worker."""
+_BACKLOG_SECONDS = 60.0
+"""A worker must first get through the writes of the earlier trials."""
 _RESTART_SECONDS = 15.0
 _SMALLEST_PAGE = 10
 _JOB = re.compile(r"(?i)task|job|status|result")
@@ -68,6 +70,7 @@ class OperationTrials:
         self, entry: Entry, sender: Sender, networks: NodeNetworks, *, has_worker: bool
     ) -> None:
         self._work_within = _WORK_WITHIN if has_worker else _INLINE_WORK_WITHIN
+        self._backlog = _BACKLOG_SECONDS * has_worker
         self._latest = Response(0)
         self._delay = 0.0
         """The seconds after which the latest write became readable, if not at once."""
@@ -289,7 +292,9 @@ class OperationTrials:
             samples.append((response, look_up))
             return response.json, lambda: look_up().json
 
-        write.completion = find_completion(create, write.request.json, self._work_within)
+        began, sent = time.monotonic(), write.request.json
+        write.completion = find_completion(create, sent, self._work_within, self._backlog)
+        self._deadline += time.monotonic() - began if self._deadline else 0
         if write.completion and write.read_back is not read:
             write.read_back, write.marker = read, ""
             for change in write.changes:
