@@ -81,7 +81,7 @@ class ApiDeclarations:
         text = f"({number and 'other n'}) {action(request)}{self._key_of(operation)}"
         name = self._operations.declare(request.name, text)
         if is_followed:
-            record = RecordChecks(operation, name, self._operations, f"{self.bound}s")
+            record = RecordChecks(operation, name, self._operations, self.bound)
             self.records.append(record)
             self._creations.append(name)
             self._checks += record.repeated

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
 from planc.scaffold.api_declarations import ApiDeclarations
+from planc.scaffold.api_discovery import is_database
 from planc.scaffold.plan_syntax import literal, printable, signature
 from planc.scaffold.request_templates import KEY, Request
 from planc.scaffold.stack_facts import NEEDS_LOGIN, Operation
@@ -45,6 +46,7 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
         yield f"dependencies: {_some(links)}"
     faults = {
         "a restart of": plan.restarted,
+        "a crash during a job of": plan.crashed,
         "cut connections of": plan.cut,
         "slow links of": plan.delayed if plan.slow else [],
         "a stall of": plan.delayed if plan.stall else [],
@@ -161,8 +163,6 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
     if facts.is_observed and workers and not is_awaited:
         yield f"the work of {_services(workers)}: no response is known to show that it is done"
         yield "  add a `wait until call` for its result to `fault recovery`"
-    elif workers and is_awaited:
-        yield f"a crash of {_services(workers)} during a job, which `planc hunt` tries"
     servers = {server for _, server in facts.links}
     if facts.is_observed and (idle := sorted(servers - facts.reached)):
         yield f"requests that need {_services(idle)}: none was seen to reach that far"
@@ -175,7 +175,8 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
 def _test_command_lines(plan: StackPlan) -> Iterator[str]:
     if not plan.services:
         return
-    published = [each for each in plan.services if "ports" in plan.stack.services[each].settings]
+    own = (e for e in plan.services if not is_database(plan.stack.services[e]))
+    published = [each for each in own if "ports" in plan.stack.services[each].settings]
     group = plan.apis[0].group if plan.apis else plan_name((published or plan.services)[0])
     yield "  or use the project's own test command, which reaches the published ports on localhost:"
     yield f"    workload own_tests on {group} {{"

@@ -10,14 +10,16 @@ from planc.scaffold.request_templates import NUMBER
 from planc.scaffold.stack_facts import Change, Listing, Operation, State
 
 FRESH = "unique_number()"
+_REDELIVERY = 90
+"""Seconds that outlast the usual lease on the job of a worker that has crashed."""
 
 
 class RecordChecks:
-    """`create` is the name of the write. `bound` is the time in which a read must show a change."""
+    """`create` is the name of the write. `bound` is the seconds until reads must show a change."""
 
-    def __init__(self, write: Operation, create: str, client: ClientOperations, bound: str) -> None:
+    def __init__(self, write: Operation, create: str, client: ClientOperations, bound: int) -> None:
         self._write, self._create, self._client = write, create, client
-        self._within = f"within {bound}"
+        self._bound, self._within = bound, f"within {bound}s"
         self.repeated: list[str] = []
         """The calls that must succeed after each fault."""
         self.initial: list[str] = []
@@ -55,9 +57,12 @@ class RecordChecks:
         return self._client.declare(name, f"{read} returns if {condition} then n else none")
 
     def _expect(self, name: str, times: str, query: str, arguments: str, by: str = "n") -> None:
+        done = self._write.completion
+        awaits_work = query == self._find and done is not None and done.was_pending
+        bound = max(self._bound, _REDELIVERY) if awaits_work else self._bound
         self.final.append(
             f"expect every acknowledged {self._client.name}.{name} by {by} appears {times} "
-            f"in {self._client.call(query, arguments)} {self._within}"
+            f"in {self._client.call(query, arguments)} within {bound}s"
         )
 
     def _list(self, listing: Listing) -> None:
