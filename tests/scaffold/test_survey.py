@@ -25,7 +25,7 @@ from pydantic import BaseModel, Field
 from planc.cli.main import main
 from planc.scaffold.plan_summary import summary_lines
 from planc.scaffold.request_templates import KEY, NUMBER, Request
-from planc.scaffold.stack_facts import Entry
+from planc.scaffold.stack_facts import Completion, Entry, Operation, StackFacts
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.survey import background_work, operation_trials, stack_survey
 from planc.scaffold.survey.body_repairs import repaired
@@ -483,3 +483,19 @@ def test_a_queued_record_may_wait_for_the_jobs_ahead_of_it():
         return {"status": "queued"}, lambda: {"status": next(states, "done")}
 
     assert background_work.find_completion(create, [{}], patience=0, backlog=60).value == "done"
+
+
+@pytest.mark.parametrize(("seconds", "is_crashed"), [(2.0, True), (0.01, False)])
+def test_a_worker_is_crashed_during_a_job_that_is_long_enough(seconds, is_crashed):
+    Path("compose.yaml").write_text("services: {api: {image: x}, worker: {image: x}}\n")
+    write = Operation(Request("add", "POST", "/jobs", json=[{"name": NUMBER}]), key_place=("id",))
+    write.read_back = Request("get", "GET", f"/jobs/{KEY}")
+    write.completion = Completion(("status",), "done", seconds, True)
+    facts = StackFacts(entries=[Entry("api", 80, operations=[write])], links=[("worker", "api")])
+    plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
+    Path("plans").mkdir()
+    Path("plans/stack.plan").write_text(text := plan.text('use "compose.yaml"'))
+
+    assert main(["check"]) == main(["lint"]) == 0
+    assert ("crash target" in text) is is_crashed
+    assert ("the short jobs of worker" in "".join(summary_lines(plan))) is not is_crashed

@@ -22,6 +22,7 @@ _BOUND, _WORK_BOUND = 5, 8
 """The seconds in which an acknowledged write must become readable, and its work be done."""
 _THINK_SECONDS = 0.2
 _LOGIN_TIMEOUT = 10
+_FINAL_LOGINS, _MAX_FINAL_LOGINS_SECONDS = 24, 30
 
 
 class ApiDeclarations:
@@ -46,7 +47,9 @@ class ApiDeclarations:
         """Whether a slow worker allows so few writes that all come before a load's fault."""
         self.bound = _WORK_BOUND + math.ceil(5 * self._work_seconds) if work else _BOUND
         # Each connection logs in, and a password hash is slow. The final checks open many at once.
-        self.bound = max(self.bound, _LOGIN_TIMEOUT) if self._login else self.bound
+        if self._login:
+            logins = min(math.ceil(_FINAL_LOGINS * self._login.seconds), _MAX_FINAL_LOGINS_SECONDS)
+            self.bound = max(self.bound, _LOGIN_TIMEOUT + logins)
         slowest = entry.slowest + (2 * self._login.seconds if self._login else 0)
         self._timeout = max(_MIN_TIMEOUT, math.ceil(4 * slowest))
         self._operations = ClientOperations(self.client, group)
@@ -81,7 +84,7 @@ class ApiDeclarations:
         text = f"({number and 'other n'}) {action(request)}{self._key_of(operation)}"
         name = self._operations.declare(request.name, text)
         if is_followed:
-            record = RecordChecks(operation, name, self._operations, self.bound)
+            record = RecordChecks(operation, name, self._operations, f"{self.bound}s")
             self.records.append(record)
             self._creations.append(name)
             self._checks += record.repeated

@@ -163,6 +163,8 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
     if facts.is_observed and workers and not is_awaited:
         yield f"the work of {_services(workers)}: no response is known to show that it is done"
         yield "  add a `wait until call` for its result to `fault recovery`"
+    elif workers and is_awaited and not plan.crashed:
+        yield f"a crash during the short jobs of {_services(workers)}, which `planc hunt` tries"
     servers = {server for _, server in facts.links}
     if facts.is_observed and (idle := sorted(servers - facts.reached)):
         yield f"requests that need {_services(idle)}: none was seen to reach that far"

@@ -10,16 +10,18 @@ from planc.scaffold.request_templates import NUMBER
 from planc.scaffold.stack_facts import Change, Listing, Operation, State
 
 FRESH = "unique_number()"
-_REDELIVERY = 90
-"""Seconds that outlast the usual lease on the job of a worker that has crashed."""
+_REDELIVERY = "90s"
+"""A time that outlasts the usual lease on the job of a worker that has crashed."""
+_SHORTEST_JOB = 0.1
+"""The seconds of a job that would be over before a crash takes effect."""
 
 
 class RecordChecks:
-    """`create` is the name of the write. `bound` is the seconds until reads must show a change."""
+    """`create` is the name of the write. `bound` is the time in which a read must show a change."""
 
-    def __init__(self, write: Operation, create: str, client: ClientOperations, bound: int) -> None:
+    def __init__(self, write: Operation, create: str, client: ClientOperations, bound: str) -> None:
         self._write, self._create, self._client = write, create, client
-        self._bound, self._within = bound, f"within {bound}s"
+        self._within = f"within {bound}"
         self.repeated: list[str] = []
         """The calls that must succeed after each fault."""
         self.initial: list[str] = []
@@ -44,6 +46,23 @@ class RecordChecks:
         """Declare the write under a second name, whose records need not stay as they were."""
         return self._client.declare(f"{self._create}_to_change", self._client.texts[self._create])
 
+    @property
+    def has_long_job(self) -> bool:
+        done = self._write.completion
+        return done is not None and done.was_pending and done.seconds >= _SHORTEST_JOB
+
+    def interrupted_job(self, faults: Sequence[str]) -> list[str]:
+        """Return the steps that inject faults into a job, and wait until it is done anyway."""
+        assert self._write.completion
+        find = self._client.call(self._find, self._arguments("id", "n"))
+        return [
+            f"let n = {FRESH}",
+            f"let id = {self._client.call(self._create, 'n')}",
+            f"wait {10 * round(25 * self._write.completion.seconds)}ms",
+            *faults,
+            f"wait until {find} has value == n within {_REDELIVERY}",
+        ]
+
     def _arguments(self, key: str, number: str) -> str:
         return f"{key}, {number}" if self._write.is_keyed else number
 
@@ -57,12 +76,9 @@ class RecordChecks:
         return self._client.declare(name, f"{read} returns if {condition} then n else none")
 
     def _expect(self, name: str, times: str, query: str, arguments: str, by: str = "n") -> None:
-        done = self._write.completion
-        awaits_work = query == self._find and done is not None and done.was_pending
-        bound = max(self._bound, _REDELIVERY) if awaits_work else self._bound
         self.final.append(
             f"expect every acknowledged {self._client.name}.{name} by {by} appears {times} "
-            f"in {self._client.call(query, arguments)} within {bound}s"
+            f"in {self._client.call(query, arguments)} {self._within}"
         )
 
     def _list(self, listing: Listing) -> None:

@@ -100,9 +100,6 @@ class StackPlan:
             and (each not in clients or each in writing or self._has_volume(each))
             and facts.is_observed
         ]
-        work = (each.completion for entry in facts.entries for each in entry.operations)
-        self._job_seconds = [each.seconds for each in work if each and each.was_pending]
-        self.crashed = [e for e in self.restarted if e in facts.workers and self._job_seconds]
         self._names = names = StackNames(stack)
         self.gaps = verdict_gaps(facts)
         self._lead = _LEAD_WITH_LOGIN if any(each.login for each in facts.entries) else _LEAD
@@ -111,6 +108,8 @@ class StackPlan:
             ApiDeclarations(e, names.group(e.service), names.unique, lead) for e in facts.entries
         ]
         self.apis = [each for each in self.apis if each.workloads]
+        self._jobs = [each for api in self.apis for each in api.records if each.has_long_job]
+        self.crashed = [each for each in self.restarted if each in facts.workers and self._jobs]
         self._load = ", ".join(name for each in self.apis for name in each.workloads)
         self._patience, self._recovery = names.unique("patience"), names.unique("recovery")
         self._variable, self._renewal = names.unique("target"), names.unique("new_container")
@@ -203,13 +202,13 @@ class StackPlan:
         # its new container and its start without a dependency are enough.
         callers = {name for each in self.outages.values() for name in each} & {*self.replaced}
         covered = {*self.delayed, *({each.service for each in self.facts.entries} & callers)}
-        others = [each for each in self.restarted if each not in {*covered, *self.crashed}]
+        others = [each for each in self.restarted if each not in covered]
         restart = [lead, *self._outage(incidents.RESTART.blows[0])]
         yield from self._loop("Services are restarted.", others, restart)
         # A worker that is asked to stop finishes its job first.
-        half_a_job = max(_TAIL, 100 * round(5 * max(self._job_seconds, default=0)))
-        crash = [self._under_load(half_a_job), *self._outage(incidents.RESTART.blows[0], "crash")]
-        yield from self._loop("Workers crash during a job.", self.crashed, crash)
+        for job in self._jobs:
+            crash = job.interrupted_job([f"crash {self._variable}", f"start {self._variable}"])
+            yield from self._loop("Workers crash during a job.", self.crashed, crash)
         cut = self._timeline(self._reset, self._lead, [e.changes for e in self.apis if e.changes])
         yield from self._loop("The connections to each dependency are cut.", self.cut, cut)
         delays = self._timeline([*self.slow, *self.stall], 0 if self._lead == _LEAD else self._lead)
@@ -239,10 +238,10 @@ class StackPlan:
         length = duration_text(milliseconds)
         return f"run {self._load} for {length}" if self._load else f"wait {length}"
 
-    def _outage(self, blow: Blow, fault: str = "stop") -> list[str]:
+    def _outage(self, blow: Blow) -> list[str]:
         """A service may need its whole grace period to stop, so no block limits the outage."""
         away = self._under_load(max(blow.length, self._lead))
-        return [f"{fault} {self._variable}", away, f"start {self._variable}"]
+        return [f"stop {self._variable}", away, f"start {self._variable}"]
 
     def _timeline(self, blows: Sequence[Blow], lead: int, more: Sequence[str] = ()) -> list[str]:
         """Return a block that ends with its last fault."""

@@ -376,7 +376,9 @@ class OperationTrials:
 
     def _step(self, candidate: Candidate, key: object, write: Operation) -> list[Request]:
         # The body that has created a record is the best guess at one that updates it.
-        like_create = [replace(candidate.forms[0], json=write.request.json)] * candidate.is_guessed
+        first, body = candidate.forms[0], write.request.json
+        is_guessed = candidate.is_guessed or (not candidate.is_documented and first.json and body)
+        like_create = [replace(first, json=body)] if is_guessed else []
         for form in (*like_create, *candidate.forms[:4]):
             request = keeping_key(_with_key(form), write)
             if better := repaired(request, response := self._send(request, key=key)):
