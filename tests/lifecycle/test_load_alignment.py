@@ -1,8 +1,10 @@
-"""On real servers, a load begins and ends with its block."""
+"""On real servers, a load begins and ends with its block, and slow logins are few."""
 
 from pathlib import Path
 
 import pytest
+
+from planc_vocabulary.additions import Added
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 
@@ -38,3 +40,15 @@ def test_a_block_waits_for_logins_but_not_for_the_last_think(project, setting, r
     [step] = (each for each in project.events("step") if each["text"].startswith("wait"))
     assert project.events("workload")[0]["t"] < step["t"]
     assert summary.workloads[0].operations == 2
+
+
+def test_the_lookups_of_a_check_share_a_login(project):
+    Path("server.py").write_text(SERVER)
+    plan = PLAN.replace("auth call", 'find(v) GET "/{v}" returns v; auth call')
+    writes = "for v in [1, 2, 3, 4] { call site.write(v, v) on c }"
+    check = "expect every acknowledged site.write appears at least once in call site.find(v) on c"
+
+    summary = project.run(plan, f"{writes}; {check} within 3s", "local")
+
+    assert summary.verdict == "passed", summary.because
+    assert summary.added[Added.LOGIN] == 1

@@ -72,6 +72,8 @@ _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
 _CONCURRENCY = 4
+_LOOKUPS_PER_LOGIN = 200
+"""Each concurrent lookup logs in, and a password hash takes as long as many reads."""
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
 """Frequent queries would keep the nodes waiting for a CPU."""
@@ -316,8 +318,15 @@ class CrossServiceChecks:
                     return
                 has_failed = bool(errors_in(results))
 
-        await run_concurrently(look_up() for _ in range(_CONCURRENCY))
+        await run_concurrently(
+            look_up() for _ in range(self._concurrency(wanted.query, len(steps)))
+        )
         return reads
+
+    def _concurrency(self, query: Step, lookups: int) -> int:
+        if self.simulator is None and query.kind == "call" and query.arguments[0].token:
+            return min(_CONCURRENCY, 1 + lookups // _LOOKUPS_PER_LOGIN)
+        return _CONCURRENCY
 
     def _request(self, wanted: Appears, operation: Operation) -> Request:
         scope = self.context.scope(names=names_of(operation, wanted.operations))
