@@ -492,10 +492,11 @@ def test_a_worker_is_crashed_during_a_job_that_is_long_enough(seconds, is_crashe
     write.read_back = Request("get", "GET", f"/jobs/{KEY}")
     write.completion = Completion(("status",), "done", seconds, True)
     facts = StackFacts(entries=[Entry("api", 80, operations=[write])], links=[("worker", "api")])
+    facts.lasting = {"api"}
     plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
     Path("plans").mkdir()
     Path("plans/stack.plan").write_text(text := plan.text('use "compose.yaml"'))
 
     assert main(["check"]) == main(["lint"]) == 0
-    assert ("crash target" in text) is is_crashed
+    assert ("crash target" in text) is (", api_late_writes for" in text) is is_crashed
     assert ("the short jobs of worker" in "".join(summary_lines(plan))) is not is_crashed

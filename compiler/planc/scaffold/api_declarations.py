@@ -13,7 +13,7 @@ from planc.scaffold.request_templates import (
     Request,
 )
 from planc.scaffold.stack_facts import NEEDS_LOGIN, Entry, Login, Operation
-from planc.vocabulary.incidents import duration_text
+from planc.vocabulary.incidents import SLOW, duration_text
 from planc_vocabulary.compose.stack import plan_name
 
 _MIN_TIMEOUT = 2
@@ -22,7 +22,7 @@ _BOUND, _WORK_BOUND = 5, 8
 """The seconds in which an acknowledged write must become readable, and its work be done."""
 _THINK_SECONDS = 0.2
 _LOGIN_TIMEOUT = 10
-_FINAL_LOGINS, _MAX_FINAL_LOGINS_SECONDS = 24, 30
+_FINAL_LOGINS, _MAX_FINAL_LOGINS_SECONDS = 10, 30
 
 
 class ApiDeclarations:
@@ -43,10 +43,8 @@ class ApiDeclarations:
         work = [each.completion.seconds for each in entry.operations if each.completion]
         self._work_seconds = max(work, default=0.0)
         self._write_interval = max(_THINK_SECONDS, 2 * self._work_seconds)
-        self.has_sparse_writes = lead is not None and self._write_interval > 2 * lead / 1000
-        """Whether a slow worker allows so few writes that all come before a load's fault."""
         self.bound = _WORK_BOUND + math.ceil(5 * self._work_seconds) if work else _BOUND
-        # Each connection logs in, and a password hash is slow. The final checks open many at once.
+        # Each connection logs in, and a password hash is slow. Each final check opens one.
         if self._login:
             logins = min(math.ceil(_FINAL_LOGINS * self._login.seconds), _MAX_FINAL_LOGINS_SECONDS)
             self.bound = max(self.bound, _LOGIN_TIMEOUT + logins)
@@ -72,6 +70,16 @@ class ApiDeclarations:
         self._writes = unique(f"{name}_writes") if self._creations else ""
         self.changes = unique(f"{name}_changes") if self._changes else ""
         """The workload for a fault that begins under load."""
+        is_sparse = lead is not None and self._write_interval > lead / 1000 and self._creations
+        self.late_writes = unique(f"{name}_late_writes") if is_sparse else ""
+        """The workload for those faults if slow jobs allow so few writes that none meets them."""
+        self._late_flows = [self._write_later(each) for each in self._creations if is_sparse]
+
+    def _write_later(self, create: str) -> str:
+        """Declare a flow that writes during a block's first fault, and during the next."""
+        pause = duration_text(sum(each.length for each in SLOW.blows))
+        steps = [f"wait {self._pause}", f"call {create}(n)", f"wait {pause}", f"call {create}(m)"]
+        return self._operations.flow(f"{create}_later", ["n", "m"], steps)
 
     @property
     def workloads(self) -> list[str]:
@@ -191,6 +199,10 @@ class ApiDeclarations:
             yield from self._workload(
                 self._writes, self._creations, clients, self._write_interval * clients
             )
+        if self.late_writes:
+            yield "# Jobs are slow and writes are few, so these wait for the faults."
+            clients, think = len(self._late_flows), 4 * self._write_interval
+            yield from self._workload(self.late_writes, self._late_flows, clients, think)
         if self.changes:
             yield "# A cache must not keep a record that is changed while the cache is cut off."
             yield from self._workload(self.changes, self._changes, changers, _THINK_SECONDS)

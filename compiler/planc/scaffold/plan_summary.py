@@ -117,8 +117,6 @@ def _api_gaps(api: ApiDeclarations) -> Iterator[str]:
             yield from _login_lines(api, requests)
     if entry.omitted:
         yield f"further operations on {service}: {_some(entry.omitted)}"
-    if api.has_sparse_writes:
-        yield f"a write to {service} that a fault interrupts, as its slow work allows few writes"
     yield from _life_gaps([each for each in entry.operations if not each.request.is_read])
 
 

@@ -20,7 +20,7 @@ MAX_TARGETS, MAX_OUTAGES = 10, 4
 """The most services that a loop breaks, and the most dependencies whose outage is spelt out."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MIN_OUTAGE, _MAX_OUTAGE = 2, 20
-_LEAD, _LEAD_WITH_LOGIN, _TAIL = 400, 1500, 100
+_LEAD, _TAIL = 400, 100
 """The milliseconds of load before a fault, and after it."""
 _CUT_AT, _CUT_LENGTH = 600, 1400
 _DEFAULT_TIMEOUT = 600
@@ -102,8 +102,7 @@ class StackPlan:
         ]
         self._names = names = StackNames(stack)
         self.gaps = verdict_gaps(facts)
-        self._lead = _LEAD_WITH_LOGIN if any(each.login for each in facts.entries) else _LEAD
-        lead = self._lead if self.cut else None
+        lead = _LEAD if self.cut else None
         self.apis = [
             ApiDeclarations(e, names.group(e.service), names.unique, lead) for e in facts.entries
         ]
@@ -197,7 +196,7 @@ class StackPlan:
         yield "}"
 
     def _faults(self) -> Iterator[str]:
-        lead = self._under_load(self._lead)
+        lead = self._under_load(_LEAD)
         # A long outage restarts a service too. No work piles up while an entry point is away, so
         # its new container and its start without a dependency are enough.
         callers = {name for each in self.outages.values() for name in each} & {*self.replaced}
@@ -209,9 +208,9 @@ class StackPlan:
         for job in self._jobs:
             crash = job.interrupted_job([f"crash {self._variable}", f"start {self._variable}"])
             yield from self._loop("Workers crash during a job.", self.crashed, crash)
-        cut = self._timeline(self._reset, self._lead, [e.changes for e in self.apis if e.changes])
+        cut = self._timeline(self._reset, _LEAD, [e.changes for e in self.apis if e.changes])
         yield from self._loop("The connections to each dependency are cut.", self.cut, cut)
-        delays = self._timeline([*self.slow, *self.stall], 0 if self._lead == _LEAD else self._lead)
+        delays = self._timeline([*self.slow, *self.stall], 0)
         delays += [f"{self._recovery}()"] if delays else []
         delays += self._outage(incidents.LONG_OUTAGE.blows[0])
         yield from self._loop(
@@ -240,14 +239,14 @@ class StackPlan:
 
     def _outage(self, blow: Blow) -> list[str]:
         """A service may need its whole grace period to stop, so no block limits the outage."""
-        away = self._under_load(max(blow.length, self._lead))
+        away = self._under_load(max(blow.length, _LEAD))
         return [f"stop {self._variable}", away, f"start {self._variable}"]
 
     def _timeline(self, blows: Sequence[Blow], lead: int, more: Sequence[str] = ()) -> list[str]:
         """Return a block that ends with its last fault."""
         if not blows:
             return []
-        load = ", ".join([self._load, *more])
+        load = ", ".join([self._load, *more, *(e.late_writes for e in self.apis if e.late_writes)])
         length = duration_text(lead + max(e.at + (e.length or _CUT_LENGTH) for e in blows) + _TAIL)
         faults = (f"at {duration_text(lead + e.at)} {e.statement(self._variable)}" for e in blows)
         return [f"run {load} for {length} {{" if load else f"over {length} {{", *faults, "}"]
