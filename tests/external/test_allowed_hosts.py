@@ -12,6 +12,7 @@ import pytest
 
 from planc.cli.main import main
 from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
+from planc_vocabulary.additions import Added
 
 from .conftest import NAMED, UNNAMED, Project
 
@@ -95,10 +96,13 @@ def test_a_client_does_not_follow_a_redirect_out_of_its_cluster(
 ) -> None:
     other = "{}:{}".format(*unnamed[0].getsockname())
     project.write(
-        "expect call c.ask() fails",
+        # The client asks its own node again until its timeout, which may cut the last attempt off.
+        'expect call c.ask() has outcome != "ok"',
         f'client c over http {{; ask() GET "/redirect/{other}"; timeout 10s; }}',
     )
-    assert project.run().verdict == "passed"
+    summary = project.run()
+    assert summary.verdict == "passed", summary.because
+    assert summary.added[Added.RESENT] > 0
     assert not was_reached(unnamed)
 
 
