@@ -32,7 +32,7 @@ class _Failure:
     trial: Trial
     result: TrialResult
     is_schedule: bool
-    """False if it occurred in a replay, which the summary does not count as a duplicate."""
+    """False for a replay, which the summary counts as a duplicate only at a failure point."""
 
     @property
     def checks(self) -> set[tuple[frozenset[str], ViolationKey]]:

@@ -125,6 +125,11 @@ class OperationTrials:
     def _has_time(self) -> bool:
         return time.monotonic() < self._deadline
 
+    def _exempt_from_budget(self, began: float) -> None:
+        """Add the time since `began` to the budget, unless a dead service has ended it."""
+        if self._deadline:
+            self._deadline += time.monotonic() - began
+
     def _still_works(self, read: Operation) -> bool:
         response = self._send(read.request)
         read.has_rows &= _has_rows(response)
@@ -294,7 +299,7 @@ class OperationTrials:
 
         began, sent = time.monotonic(), write.request.json
         write.completion = find_completion(create, sent, self._work_within, self._backlog)
-        self._deadline += time.monotonic() - began if self._deadline else 0
+        self._exempt_from_budget(began)
         if write.completion and write.read_back is not read:
             write.read_back, write.marker = read, ""
             for change in write.changes:
@@ -446,7 +451,7 @@ class OperationTrials:
             listing.is_whole = listing.widest is not None
             initial = row_count(self._fresh[listing.read.path].json) or 0
             measure_pages(listing, self._send, numbers, initial)
-        self._deadline += time.monotonic() - began if self._deadline else 0
+        self._exempt_from_budget(began)
         return True
 
     def _whole_list(self, read: Request, numbers: Sequence[int]) -> Request | None:
