@@ -124,6 +124,22 @@ def test_lasting_errors_fail_in_any_protocol(tmp_path, protocol):
         assert summary.added["recovery probe"]
 
 
+@pytest.mark.parametrize(
+    ("behaviour", "keys", "expectation", "verdict"),
+    [
+        ("tears", 1000, "no acknowledged write is lost", "failed"),
+        ("tears", 30, "no acknowledged write is lost", "failed"),
+        ("tears", 30, "history is linearizable", "failed"),
+        ("repairs_late", 1000, "no acknowledged write is lost", "passed"),
+        ("absent_is_500", 1000, "no acknowledged write is lost", "passed"),
+    ],
+)
+def test_a_key_must_not_stay_unreadable(tmp_path, behaviour, keys, expectation, verdict):
+    load = f"clients 8\n rate 20/s\n keys {keys} uniform\n mix read 40%, write 60%"
+    template = plan("crashing", REGISTER, load, f"{CRASH}\n expect {expectation}")
+    check(tmp_path, template, behaviour, verdict, "still ends with 500" * (verdict == "failed"))
+
+
 BUSY = "clients 4\n keys 8 uniform"
 SHORT_CRASH = "run traffic for 2s { at 1s crash n1 for 300ms }"
 LOG = (

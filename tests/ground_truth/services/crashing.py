@@ -26,9 +26,18 @@ class Crashing(Service):
         return await super().respond(operation, key, body)
 
     async def on_read(self, key):
+        is_torn = key in self.inherited and self.data[key] == "torn"
+        if is_torn and self.has("repairs_late") and self.elapsed() > 45:
+            return None
+        if is_torn or (self.has("absent_is_500") and key not in self.data):
+            return Status(500)
         return self.data.get(key)
 
     async def on_write(self, key, value):
+        if self.has("tears", "repairs_late"):
+            self.record(key, "torn")
+        if self.has("tears", "repairs_late", "absent_is_500"):
+            await asyncio.sleep(0.2)
         self.store(key, value)
 
     async def on_append(self, _, value):

@@ -10,13 +10,14 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.clients.flow_steps import READ_ONLY
 from planc_runtime.engine.clients.follow_up import FollowUp, is_read, is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.damaged_keys import reads_of_damaged_keys
 from planc_runtime.engine.verdicts.outage_claims import is_outage_claimed
 from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -56,6 +57,8 @@ class _Suspect:
     nodes: Sequence[ClusterNode]
     """It is enough that one of them serves."""
     operations: Sequence[Operation]
+    scope: str = ""
+    """The words that name their key, if they have only one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,6 +157,15 @@ class LastingErrors:
             is_unseen = suspect.operations is own and self._is_unseen(suspect.nodes, healed)
             if is_unseen or _errors_since(suspect, healed):
                 yield suspect
+        if not self.follow_up.has_failed:
+            keys = reads_of_damaged_keys(self.oplog.history, workload, self._first_fault, healed)
+            for reads in keys[:_RECENT]:
+                scope = f" for {value_text(reads[-1].key)}"
+                yield _Suspect(workload, self.follow_up.nodes(workload), reads, scope)
+
+    @property
+    def _first_fault(self) -> float:
+        return min(each.record.start for each in self.faults.all)
 
     def _parts(self, workload: Workload, own: Sequence[Operation]) -> Iterator[_Suspect]:
         """Yield the whole load, and then each operation and each node that must work by itself."""
@@ -162,7 +174,7 @@ class LastingErrors:
         # A store that has run out of a resource may stay read-only until an operator steps in.
         if any(e.kind in FAULTS and FAULTS[e.kind].may_kill for e in self.faults.all):
             return
-        first_fault = min(each.record.start for each in self.faults.all)
+        first_fault = self._first_fault
         before = [o for o in own if o.completed is not None and o.completed < first_fault]
         unreliable = {o.f for o in before if not _works(workload, o, o.reply_class)}
         for name in dict.fromkeys(o.f for o in before if kind_of(o) != REQUEST):
@@ -229,7 +241,7 @@ def _is_stuck(reply: Reply) -> bool:
 def _to_repeat(suspect: _Suspect) -> Iterator[list[Operation]]:
     """Yield a request of each operation for each attempt. Reads suffice, and change nothing."""
     proven = {o.f for o in suspect.operations if _works(suspect.workload, o, o.reply_class)}
-    requests = [o for o in suspect.operations if o.f in proven]
+    requests = [o for o in suspect.operations if o.f in proven] or suspect.operations
     by_name: dict[str, list[Operation]] = defaultdict(list)
     # A read of a flow may need the steps before it.
     reads = [o for o in requests if is_read(suspect.workload.client, o.f) and kind_of(o) != REQUEST]
@@ -247,7 +259,7 @@ def _errors_since(suspect: _Suspect, healed: float) -> list[str]:
     names = " and ".join(sorted({f"`{o.f}`" for o in since}))
     nodes = ", ".join(each.name for each in suspect.nodes)
     requests = plural(len(since), f"{names} request")
-    return [f"of {requests} to {nodes} after the heal, {describe_errors(since)}"]
+    return [f"of {requests}{suspect.scope} to {nodes} after the heal, {describe_errors(since)}"]
 
 
 def _is_unconditional(workload: Workload, name: str) -> bool:
