@@ -90,6 +90,15 @@ def test_a_run_that_skips_everything_says_so(project: Path, planc: Planc) -> Non
     assert last_line(done.out) == "exit status 4: every scenario was skipped"
 
 
+def test_options_of_a_missing_plugin_get_a_fix_that_works(project: Path, planc: Planc) -> None:
+    (project / "pytest.ini").write_text("[pytest]\naddopts = --flake8\n")
+    assert "`pytest: isolated`" in planc("run", "-k", "moment").err
+
+    with (project / "planc.yaml").open("a") as settings:
+        settings.write("\npytest: isolated\n")
+    assert "1 passed" in planc("run", "-k", "moment").out
+
+
 def test_an_error_is_last_in_a_log_of_both_streams(project: Path) -> None:
     (project / "conftest.py").write_text(FAILS_THE_SESSION.replace("= 1", "= 3"))
 

@@ -24,6 +24,8 @@ from planc_runtime.results.progress_messages import (
 
 INTERRUPTED = 2
 """The exit status of pytest after an interrupt."""
+BAD_USAGE = 4
+"""The exit status of pytest if it rejects an option, or cannot import a conftest.py."""
 NO_TESTS = 5
 """The exit status of pytest if no test was selected."""
 

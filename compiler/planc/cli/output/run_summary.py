@@ -15,7 +15,7 @@ from planc.project.project import Compiled
 from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
-from planc.runner.result import INTERRUPTED, NO_TESTS, RunResult, signal_name, totals
+from planc.runner.result import BAD_USAGE, INTERRUPTED, NO_TESTS, RunResult, signal_name, totals
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -87,5 +87,8 @@ def status_of(result: RunResult, reports: Path) -> int:
     if result.status < 0:
         raise UsageError(f"the run was killed by {signal_name(-result.status)}", help)
     print(log_tail(reports / LOG, LOG_TAIL_LINES), file=sys.stderr)
+    if result.status == BAD_USAGE and not result.ended_abruptly:
+        help += "; to ignore the project's `addopts` and conftest.py, "
+        help += "set `pytest: isolated` in planc.yaml"
     what = "ended abruptly" if result.ended_abruptly else "could not run"
     raise UsageError(f"pytest {what} (exit status {result.status})", help)
