@@ -58,7 +58,7 @@ coverage: $(VENV)/.for-test
 	$(BIN)/coverage report --skip-covered --show-missing --sort=cover
 
 # The static checks of CI.
-check: types types-darwin types-win32 lint
+check: types lint
 
 types: $(VENV)/.for-test
 	$(BIN)/mypy

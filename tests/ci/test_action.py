@@ -116,7 +116,6 @@ def test_lint_fails_the_job(action: Action) -> None:
     assert "::warning file=plans/small.plan" in step.out
 
 
-@pytest.mark.nightly
 def test_a_pull_request_gets_a_comment(action: Action) -> None:
     """From a clone of depth 1, as actions/checkout makes it: the base is fetched."""
     change(action.project, "  expect one == 1\n", "")

@@ -100,7 +100,6 @@ def test_formatting_is_fixed_and_can_be_staged_again(hooked: Path) -> None:
     assert plan.read_text() == wanted
 
 
-@pytest.mark.nightly
 def test_an_error_is_not_committed(hooked: Path) -> None:
     plan = hooked / "plans/small.plan"
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 10"))

@@ -1,4 +1,4 @@
-"""The how-to runs from start to end on the test cluster, and `planc hunt` works on its plan."""
+"""The how-to on the test cluster: its first scenario, the whole page, and a hunt of its plan."""
 
 from __future__ import annotations
 
@@ -13,11 +13,32 @@ from support.documents.blocks import pages
 from support.kubernetes import KubernetesCluster
 from support.kubernetes_runs import run_planc
 
-pytestmark = [pytest.mark.system, pytest.mark.nightly]
+pytestmark = pytest.mark.system
 
 BLOCKS = pages()["docs/how-to/test-on-kubernetes.md"]
 
 
+@pytest.fixture
+def project(tmp_path: Path) -> Path:
+    """The files that a reader of the page has written."""
+    story = page_runner.PageRunner(tmp_path)
+    for block in BLOCKS:
+        if block.title or "brings" in block.remarks:
+            story.run_block(block)
+    return tmp_path
+
+
+def test_a_rollout_of_the_shop_loses_no_request(
+    cluster: KubernetesCluster, runner_image: str, project: Path
+) -> None:
+    namespace = f"test-{os.urandom(4).hex()}"
+
+    outcome = run_planc(cluster, runner_image, namespace, project, "run", "-k", "rollout")
+
+    assert outcome.verdicts == {"a rollout loses no request": "passed"}, outcome.output
+
+
+@pytest.mark.nightly
 def test_the_page_runs(
     cluster: KubernetesCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -39,20 +60,17 @@ def test_the_page_runs(
         cluster.kubectl("delete", "namespace", "staging", "--ignore-not-found", "--wait=false")
 
 
+@pytest.mark.nightly
 def test_a_hunt_runs_its_schedules_in_one_runner_pod(
-    cluster: KubernetesCluster, runner_image: str, tmp_path: Path
+    cluster: KubernetesCluster, runner_image: str, project: Path
 ) -> None:
-    story = page_runner.PageRunner(tmp_path)
-    for block in BLOCKS:
-        if block.title or "brings" in block.remarks:
-            story.run_block(block)
     namespace = f"test-{os.urandom(4).hex()}"
 
     outcome = run_planc(
         cluster,
         runner_image,
         namespace,
-        tmp_path,
+        project,
         "hunt",
         "plans/store.plan",
         "--runs=2",

@@ -141,8 +141,7 @@ def test_every_trial_of_a_hunt_has_the_upgrades_and_all_clusters(project: Projec
 
 
 @pytest.mark.system
-@pytest.mark.nightly
-@pytest.mark.parametrize("on", ["local", "docker"])
+@pytest.mark.parametrize("on", ["local", pytest.param("docker", marks=pytest.mark.nightly)])
 def test_real_nodes_keep_their_address_and_data(project: Project, on: str) -> None:
     if on == "docker":
         require_engine()
