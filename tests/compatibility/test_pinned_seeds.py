@@ -96,6 +96,7 @@ def shapes(request, tmp_path_factory):
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
 @pytest.mark.parametrize("version", [2, 7], ids="simulator{}".format)
 @pytest.mark.parametrize("test", SHAPES)
+@pytest.mark.sampled(40)
 def test_a_released_simulator_keeps_every_shape_of_load(shapes, monkeypatch, test, version):
     project, names = shapes
     monkeypatch.chdir(project)

@@ -163,7 +163,8 @@ def test_two_interrupts_leave_the_failure_as_a_plan(write) -> None:
             time.sleep(0.05)
         output = hunt.communicate()[0]
     assert hunt.returncode == 1, output
-    assert "shrunk, because the hunt ended" in findings()[0].read_text()
+    # The signals may arrive during the shrinking, the replays or the controls.
+    assert ", because the hunt ended" in findings()[0].read_text()
 
 
 def test_the_matrix_has_the_time_that_a_service_takes_to_recover(write, planc: Planc) -> None:

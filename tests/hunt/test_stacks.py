@@ -118,9 +118,12 @@ def test_a_finding_is_saved_and_replays(stack, capfd: pytest.CaptureFixture[str]
     stack(check="catches memory_only\n  expect history is linearizable")
     hunt = ["hunt", "--plant", "memory_only", "--runs", "4", "--seed", "1", "-n", "1"]
     assert main(hunt) == 1, capfd.readouterr()
-    [finding] = Path("plans").glob("history*.plan")
-    assert re.search(r"(crash|restart) db", finding.read_text())
-    assert main(["run", str(finding), "--plant", "memory_only"]) == 1, capfd.readouterr()
+    # A loss in a crash does not explain one in a graceful restart, so each is a finding.
+    findings = list(Path("plans").glob("history*.plan"))
+    faults = [re.findall(r"(crash|restart) db", each.read_text())[0] for each in findings]
+    assert sorted(faults) == ["crash", "restart"]
+    for each in findings:
+        assert main(["run", str(each), "--plant", "memory_only"]) == 1, capfd.readouterr()
 
 
 COMPOSE = """services:

@@ -127,6 +127,7 @@ def test_python_that_cannot_be_read_is_left_alone(text: str, tmp_path: Path) -> 
 
 
 @pytest.mark.nightly
+@pytest.mark.process
 def test_our_own_plans_have_nothing_to_report() -> None:
     plans = [path.relative_to(REPOSITORY).as_posix()
              for path in sorted((REPOSITORY / "plans").rglob("*.plan"))]  # fmt: skip

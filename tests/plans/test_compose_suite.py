@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -61,7 +60,8 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     planc(stack, "init")
     output, verdicts = planc(stack, "run", "plans/stack.plan")
     assert verdicts == ["failed"], output
-    assert re.search(r"the last fault was `[^`]*\bdb\b", output)
+    # This is the first fault that breaks the connections of the pool.
+    assert "the last fault was `cut connections of api1, api2`" in output
     assert "gateway was not ready: exec" in output
 
 
