@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ from tests.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.finding_store import FindingStore
+from planc.hunt.opening import suspects
 from planc.hunt.opening_rounds import undecided_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Search
@@ -211,3 +213,11 @@ def test_dependencies_whose_nodes_have_the_same_name_get_a_finding_each():
     broken = {"db stalls", "cache stalls"}
     stats, _, _ = hunt(lambda e: failed() if place(e) in broken else PASSED, 2, plan=plan)
     assert {place(each.trial) for each in stats.findings} == broken
+
+
+def test_a_control_that_fails_without_faults_is_its_own_only_suspect():
+    _, trials, _ = hunt(lambda *_: PASSED)
+    control = replace(trials[0], schedule=(), earlier=())
+
+    assert control.episode is not None
+    assert list(suspects(control)) == [control]

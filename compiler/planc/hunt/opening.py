@@ -67,6 +67,10 @@ def hurried(trial: Trial) -> Trial:
 
 def suspects(failed: Trial) -> Iterator[Trial]:
     """Yield the parts of a cluster's episodes that may explain a failure in the last one."""
+    if not failed.schedule:
+        # The control of another finding has failed, and it has no faults.
+        yield failed
+        return
     alone = _with_time_to_stop(replace(failed, earlier=()))
     if alone.episode and alone.episode.incident is incidents.STALL and is_repeatable(alone.base):
         # A shorter stall makes a quicker test, which fewer other bugs can fail.
