@@ -74,6 +74,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("http_action", "text", "NAME"): ['"/"', '"/foo/{bar}"'],
     ("port_number", "number", ""): ["80", "8_000"],
     ("client_call", "plain", "CALL"): ["kv.read", "lib.kv.write"],
+    ("selection", "plain", ""): ["kv.write", "lib.kv.write"],
     ("function_call", "postfix", ""): ["foo", "lib.foo"],
     ("function_call_by", "postfix", ""): ["foo"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],

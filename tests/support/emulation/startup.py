@@ -11,6 +11,7 @@ processes inherit no descriptors, and only sockets can be polled. Paths remain t
 """
 
 import builtins
+import ctypes
 import errno
 import importlib
 import io
@@ -149,6 +150,8 @@ def _become_macos():
 
     usage, resource.getrusage = resource.getrusage, usage_in_bytes
     sys.addaudithook(audit)
+    # This is the name of the same function on macOS.
+    ctypes.CDLL.__error = ctypes.PyDLL(None)["__errno_location"]
     _hide_linux(lambda: True)
     if SETTINGS["error_numbers"]:
         _renumber_errors()
