@@ -57,8 +57,9 @@ def _is_nightly(place: Place, exercised: set[str]) -> bool:
     """
     if "on_port" in exercised and place.backend != "sim" and exercised != {"on_port", "partition"}:
         return True
-    shares_code = place == DOCKER or place.mode not in (None, "redirect")
-    return shares_code and not exercised <= {"partition", "pause", "slow"}
+    if place == DOCKER:
+        return not exercised <= {"partition", "pause", "slow"}
+    return place.mode not in (None, "redirect") and not exercised <= {"partition"}
 
 
 @pytest.fixture

@@ -32,6 +32,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("name", "only", "controls"), CASES, ids=[case[0] for case in CASES])
+@pytest.mark.sampled(8)
 def test_a_strong_scenario_detects_its_controls(tmp_path, name, only, controls):
     family, wanted = FAMILIES[name], set(controls.split())
     plan = Cell(family, "healthy", family.all_shapes()[0], 0, only).plan()

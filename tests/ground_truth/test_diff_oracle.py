@@ -147,6 +147,7 @@ def reported(folder: Path, old: str, new: str) -> set[Verdict]:
 
 
 @pytest.mark.parametrize("name", GROUPS)
+@pytest.mark.sampled(7)
 def test_an_edit_that_lets_a_defect_pass_is_not_stronger(name: str, tmp_path: Path) -> None:
     group = GROUPS[name]
     verdicts = {

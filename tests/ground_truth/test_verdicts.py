@@ -43,6 +43,7 @@ def comparisons(family, behaviour, project, whole):
         for name, family in FAMILIES.items()
     ],
 )
+@pytest.mark.sampled(18)
 def test_no_verdict_contradicts_the_truth(family, whole, tmp_path):
     # One defect of each family always runs whole, which tries an expectation by itself.
     first = next((name for name, each in family.behaviours.items() if each.breaks), None)

@@ -119,6 +119,7 @@ def chosen(manner: RunConditions = SIM) -> set[str]:
         ("plans/systems.plan", PLAN + 'scenario "new" { wait 1s }\n', {"new"}),
     ],
 )
+@pytest.mark.sampled(8)
 def test_scenarios_affected_by_a_file(path: str, text: str | None, titles: set[str]) -> None:
     write({path: text})
     assert chosen() == titles

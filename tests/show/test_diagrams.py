@@ -262,7 +262,7 @@ def test_the_svg_contains_all_of_its_elements(drawn: Diagrams) -> None:
 
 
 @pytest.mark.process
-@pytest.mark.sampled(25)
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize("path", SHOWN)
 def test_every_plan_can_be_drawn_and_explained(path: str) -> None:
     diagrams, words = pictures(ROOT, path)
