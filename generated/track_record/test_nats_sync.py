@@ -87,6 +87,12 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     # > expect some acknowledged write is lost
     await s.expect(planc.some_acknowledged_write_is_lost())
 
+    # > eventually within 15s call stream.create() on by_default
+    await s.eventually(
+        planc.succeeds(planc.do_call(nats.stream, "create", on=by_default)),
+        within=15.0,
+    )
+
 
 # > scenario "control: servers that sync before they acknowledge keep the...
 @planc.scenario(
