@@ -1,7 +1,6 @@
 """A plan that pins a seed keeps its run, and new runs record the version of the simulator."""
 
 import contextlib
-import hashlib
 import json
 import runpy
 import shutil
@@ -16,11 +15,11 @@ from planc_runtime.engine.run import run_scenario
 
 from ..ground_truth.families.plans import plan
 from ..ground_truth.runner import run_plan
+from .projects import digest
 
 pytestmark = pytest.mark.process
 
 RELEASE = Path(__file__).parent / "first_release"
-FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
 
 RECORDED = {
     "test_nodes_come_and_go": "1000 c788b3a21cd31639",
@@ -32,13 +31,6 @@ RECORDED = {
 def run(module, test, **chosen):
     declaration = runpy.run_path(str(module))[test].planc_scenario
     return run_scenario(declaration, {}, options.Options(**chosen), options.Test(test))
-
-
-def digest(folder):
-    """Return a digest of every operation of the loads, with its exact times."""
-    rows = map(json.loads, (folder / "history.jsonl").read_text().splitlines())
-    kept = [[row[name] for name in FIELDS] for row in rows if row["workload"]]
-    return f"{len(kept)} {hashlib.sha256(json.dumps(kept).encode()).hexdigest()[:16]}"
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
@@ -96,7 +88,6 @@ def shapes(request, tmp_path_factory):
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
 @pytest.mark.parametrize("version", [2, 7], ids="simulator{}".format)
 @pytest.mark.parametrize("test", SHAPES)
-@pytest.mark.sampled(40)
 def test_a_released_simulator_keeps_every_shape_of_load(shapes, monkeypatch, test, version):
     project, names = shapes
     monkeypatch.chdir(project)
@@ -124,7 +115,6 @@ def test_simulator_8_keeps_every_shape_of_load(shapes, monkeypatch, test):
     assert digest(folder) == SIMULATOR_8["shapes"][test]
 
 
-@pytest.mark.nightly
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
 @pytest.mark.parametrize("test", SIMULATOR_8["tour"])
 def test_simulator_8_keeps_every_fault(tmp_path, monkeypatch, test):

@@ -1,6 +1,6 @@
-"""Projects of the recent releases (commits ab0c5abb, 54ff704f, 17bcff09) keep working.
+"""Projects of the recent releases (commits ab0c5abb, 54ff704f, 17bcff09, 0e54f499) keep working.
 
-`third_release/` to `fifth_release/` hold plans, generated modules and stored results as those
+`third_release/` to `sixth_release/` hold plans, generated modules and stored results as those
 releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
 without its log and its large pages. Its coverage data names the project's folder `/project`.
 Nothing in the folders is ever regenerated or edited.
@@ -22,11 +22,12 @@ pytestmark = pytest.mark.process
 MEASURED_IN = "/project"
 
 
-@pytest.fixture(params=["third_release", "fourth_release", "fifth_release"])
+@pytest.fixture(params=["third_release", "fourth_release", "fifth_release", "sixth_release"])
 def project(request, tmp_path):
-    """A copy of a release's project, without the loads that test_pinned_seeds.py runs."""
+    """A copy of a release's project, without the plans that other modules run."""
     release = Path(__file__).parent / request.param
-    return shutil.copytree(release, tmp_path / "project", ignore=shutil.ignore_patterns("loads"))
+    elsewhere = shutil.ignore_patterns("loads", "recovery")
+    return shutil.copytree(release, tmp_path / "project", ignore=elsewhere)
 
 
 @pytest.fixture

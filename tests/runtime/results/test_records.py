@@ -71,10 +71,7 @@ def test_a_later_version_is_refused_before_its_fields_are_read(tmp_path: Path) -
         read_record(tmp_path / "run.json", RunManifest, RUN)
 
 
-@pytest.mark.parametrize(
-    "release",
-    ["first_release", "second_release", "third_release", "fourth_release", "fifth_release"],
-)
+@pytest.mark.parametrize("release", sorted(path.name for path in RELEASES.glob("*_release")))
 def test_the_files_of_earlier_releases_can_be_read(release: str) -> None:
     folders = [path.parent for path in (RELEASES / release).rglob("scenarios/*/summary.json")]
     assert folders

@@ -1,0 +1,77 @@
+"""The scenarios of recovery that commit 0e54f499 ran keep their verdicts, loads and reports.
+
+`sixth_release/plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have
+the same name. `stored/recovery_reports` is its run with seed 5, without the pages and the files
+that only join those of the scenarios. Half of the scenarios failed.
+"""
+
+import json
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from planc.cli.main import main
+from planc_runtime.results.summary import ScenarioSummary
+
+from .projects import STORED_MODULES, digest, planc, python, verdicts
+
+pytestmark = pytest.mark.process
+
+RELEASE = Path(__file__).parent / "sixth_release"
+REPORTS = Path("stored/recovery_reports")
+SCENARIOS = Path("recovery/stores/scenarios")
+DIGESTS: dict[str, str] = json.loads((RELEASE / "stored/digests.json").read_text("utf-8"))
+
+
+@pytest.fixture
+def project(tmp_path: Path) -> Path:
+    return shutil.copytree(RELEASE, tmp_path / "project")
+
+
+@pytest.mark.parametrize("module", ["stored", "recompiled"])
+def test_the_scenarios_keep_their_verdicts_and_loads(
+    project: Path, monkeypatch: pytest.MonkeyPatch, module: str
+) -> None:
+    monkeypatch.chdir(project)
+    if module == "recompiled":
+        assert main(["compile"]) == 0
+    options = ("--planc-seed", "5", "--planc-simulator", "8", "generated/recovery")
+
+    done = python(project, "-m", "pytest", "-q", *STORED_MODULES, *options)
+
+    reports = project / "reports"
+    assert verdicts(reports) == verdicts(RELEASE / REPORTS), done.stdout + done.stderr
+    # The digests were recorded with the asyncio of Python 3.11.
+    if sys.version_info < (3, 12):
+        assert {test: digest(reports / SCENARIOS / test) for test in DIGESTS} == DIGESTS
+
+
+def test_the_reports_can_be_rebuilt_with_their_failures(project: Path) -> None:
+    reports = project / REPORTS
+
+    done = python(project, "-m", "planc_runtime.report", str(reports))
+
+    assert "4 failed, 4 passed" in done.stdout, done.stdout + done.stderr
+    assert verdicts(reports) == verdicts(RELEASE / REPORTS)
+    page = (reports / "recovery/stores/index.html").read_text("utf-8")
+    assert [test for test in DIGESTS if title(reports / SCENARIOS / test) not in page] == []
+    assert "14 got 500" in page
+    assert "still ends with timeout" in page
+
+
+def title(folder: Path) -> str:
+    return ScenarioSummary.read(folder).title
+
+
+@pytest.mark.parametrize(("workload", "status"), [("forgetting", 1), ("browsing", 0)])
+def test_a_history_of_two_clusters_can_be_rechecked(
+    project: Path, workload: str, status: int
+) -> None:
+    history = REPORTS / SCENARIOS / "test_one_of_two_clusters_forgets/history.jsonl"
+    options = ("--property", "linearizable", "--workload", workload)
+
+    done = planc(project, "recheck", str(history), *options)
+
+    assert done.returncode == status, done.stdout + done.stderr
