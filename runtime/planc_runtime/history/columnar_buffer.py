@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, InternTable
+from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.operation_semantics import Meaning
 
@@ -24,6 +25,7 @@ class Invocation(NamedTuple):
     workload: str = ""
     means: Meaning | None = None
     extra: dict[str, Any] | None = None
+    cluster_tag: ClusterTag = NO_CLUSTER
 
 
 class Completion(NamedTuple):
@@ -136,6 +138,7 @@ class Columns:
             invocation, process, args, intended, invoked, began = row
             over = position >= 0
             end = endings[position] if over else _OPEN
+            cluster, displays_cluster = invocation.cluster_tag
             yield Operation(
                 index,
                 process,
@@ -154,6 +157,8 @@ class Columns:
                 ended=ended[position] if over else -1,
                 means=invocation.means,
                 error_class=end.error_class,
+                cluster=cluster,
+                displays_cluster=displays_cluster,
             )
 
     def _flush(self) -> None:

@@ -44,6 +44,8 @@ def encode(operation: Operation) -> str:
         "began": operation.began,
         "ended": operation.ended,
     }
+    if operation.displays_cluster:
+        row["cluster"] = operation.cluster
     if operation.error_class is not None and operation.outcome is not Outcome.OK:
         row["error_class"] = operation.error_class.value
     if operation.means is not None:
@@ -88,6 +90,8 @@ def of_row(row: Mapping[str, Any]) -> Operation:
         ended=row.get("ended", -1),
         means=parse_meaning(row["means"]) if row.get("means") else None,
         error_class=_error_class(row.get("error_class")),
+        cluster=row.get("cluster"),
+        displays_cluster=row.get("cluster") is not None,
     )
 
 

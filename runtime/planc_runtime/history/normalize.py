@@ -58,4 +58,6 @@ def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation
         ended=own.ended,
         own=own,
         error_class=own.error_class,
+        cluster=own.cluster,
+        displays_cluster=own.displays_cluster,
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, derive_class
 from planc_vocabulary.operation_semantics import Meaning
@@ -40,7 +41,7 @@ class Operation:
     error: str | None = None
     workload: str = ""
     node: str | None = None
-    """The node that the request was sent to."""
+    """The node that the request was sent to. Its name is unique only within its `cluster`."""
     extra: dict[str, Any] = field(default_factory=dict)
     began: int = -1
     """The ordinal of the invocation among all events of the history, or -1 if it was not
@@ -56,6 +57,25 @@ class Operation:
     """For a normalized operation, the operation as it was recorded."""
     error_class: ReplyClass | None = None
     """Why the outcome is not ok. Whoever changes `error` sets it too. Read `reply_class`."""
+    cluster: str | None = None
+    """The cluster that the request was sent to. A file states it only if there are several."""
+    displays_cluster: bool = False
+    """See `ClusterTag.is_displayed`."""
+
+    @property
+    def cluster_tag(self) -> ClusterTag:
+        return ClusterTag(self.cluster, self.displays_cluster)
+
+    @cluster_tag.setter
+    def cluster_tag(self, tag: ClusterTag) -> None:
+        self.cluster, self.displays_cluster = tag
+
+    @property
+    def display_node(self) -> str | None:
+        """The `display_name` of its node, which is unique in the scenario."""
+        if self.displays_cluster and self.node:
+            return self.cluster_tag.display_name(self.node)
+        return self.node
 
     @property
     def reply_class(self) -> ReplyClass:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
+from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import (
     BUSY,
@@ -34,6 +35,12 @@ class Reply:
     """Returns the text of the request, for the message of a failure."""
     last_step: Reply | None = field(default=None, compare=False, repr=False)
     """The reply to the last request of a flow."""
+    cluster_tag: ClusterTag = field(default=NO_CLUSTER, compare=False, repr=False)
+    """The cluster of `node`. Only the replies of calls have it, since a load knows its cluster."""
+
+    @property
+    def display_node(self) -> str | None:
+        return self.node and self.cluster_tag.display_name(self.node)
 
     @property
     def reply_class(self) -> ReplyClass:

@@ -68,6 +68,11 @@ def facts_of(body: Callable[..., Any]) -> Facts:
     )
 
 
+def own_clusters(body: Callable[..., Any]) -> frozenset[str]:
+    """Return the names of the clusters that a body declares."""
+    return _first_arguments(list(_terms(body, set())), ".cluster")
+
+
 def _terms(function: Callable[..., Any], seen: set[object]) -> Iterator[Term]:
     seen.add(function)
     names = dict(function.__globals__)

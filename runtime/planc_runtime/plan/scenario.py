@@ -104,6 +104,16 @@ class ScenarioDeclaration:
         # Not at import time, because a hand-written body may use names that are defined below it.
         return facts_of(self.body)
 
+    @cached_property
+    def cluster_names(self) -> frozenset[str]:
+        """The names of all its clusters, including those that its body declares."""
+        names = frozenset(each.name for each in self.clusters)
+        if Feature.OWN_CLUSTER not in self.facts.features:
+            return names
+        from planc_runtime.plan.bytecode_facts import own_clusters
+
+        return names | own_clusters(self.body)
+
     def must_succeed(self, may_fail: bool) -> bool:
         """Return whether a failed step ends the scenario. Only the step's method may call this."""
         if may_fail or self.stated_facts is not None:

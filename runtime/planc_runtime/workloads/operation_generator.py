@@ -275,7 +275,8 @@ class OperationGenerator:
 def invocation_of(shape: OperationShape, spec: LoadSpec) -> Invocation:
     """Return the history's descriptor of an operation in a workload."""
     means = shape.meaning if spec.subscribed else explicit_meaning(shape.name, shape.meaning)
-    return Invocation(shape.name, spec.name, means, {KIND: FLOW} if shape.requests else None)
+    extra = {KIND: FLOW} if shape.requests else None
+    return Invocation(shape.name, spec.name, means, extra, spec.cluster_tag)
 
 
 def explicit_meaning(name: str, meaning: Meaning) -> Meaning | None:

@@ -10,6 +10,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.load_rules import LoadRule
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
@@ -165,6 +166,8 @@ class LoadSpec:
     """True if an operation may take the key of another. Otherwise the plan may rely on its keys."""
     ends_on_time: bool = False
     """False if the load also waits for its clients' last `think`, as the histories of seeds do."""
+    cluster_tag: ClusterTag = NO_CLUSTER
+    """The cluster that receives its operations."""
 
     @property
     def key_prefix(self) -> str:

@@ -149,7 +149,8 @@ class CallExecutor:
                 f"{client.name}.{operation} ended {reply.outcome.value}{_failure_details(reply)}"
             )
             if client.over == "sql" and reply.reply_class is ReplyClass.CONNECTION_REFUSED:
-                message += f"; the log of {reply.node or 'each node'} says whether it listens there"
+                node = reply.display_node or "each node"
+                message += f"; the log of {node} says whether it listens there"
             raise RequestFailed(message, partial(exchange_of, reply), help=suggest_fix(reply.error))
         return reply
 
@@ -166,19 +167,15 @@ class CallExecutor:
         values = await self._values(args)
         nodes, host = await self._nodes(client, on), await self._host(origin)
         async with self._connection(client, nodes, host) as connection:
-            return await self.as_tester(connection.invoke(operation, values), host)
+            return await self._send(connection, nodes, operation, values, host)
 
-    async def repeat(self, client: Client, earlier: Operation, cluster: str | None) -> Reply:
-        """Send an operation again, to a cluster or else to that of the node which it went to."""
-        clusters = (each.cluster for each in self._topology.nodes() if each.name == earlier.node)
-        candidates = (
-            served_by(client, self._topology.nodes_of(e))
-            for e in ([cluster] if cluster else clusters)
-        )
-        nodes = next(filter(None, candidates), None) or await self._nodes(client, None)
+    async def repeat(self, client: Client, earlier: Operation) -> Reply:
+        """Send an operation again, to the cluster that it went to."""
+        own = served_by(client, self._topology.nodes_of(earlier.cluster or ""))
+        nodes = own or await self._nodes(client, None)
         async with self._connection(client, nodes, TESTER) as connection:
             self._config.added[Added.DUPLICATE] += 1
-            called = self.as_tester(connection.invoke(earlier.f, earlier.args))
+            called = self._send(connection, nodes, earlier.f, earlier.args, TESTER)
             return await log_call(
                 self._topology.world,
                 self._oplog,
@@ -208,7 +205,7 @@ class CallExecutor:
                 await log_call(self._topology.world, self._oplog, client, operation, values, flow)
             )
         async with self._connection(client, nodes, host) as connection:
-            called = self.as_tester(connection.invoke(operation, values), host)
+            called = self._send(connection, nodes, operation, values, host)
             called = log_call(self._topology.world, self._oplog, client, operation, values, called)
             called = track_call(
                 self._topology.world, self._oplog, nodes, client, operation, values, called
@@ -221,6 +218,19 @@ class CallExecutor:
             self._oplog.turned_away.append(self.now())
         self._absent_keys.record(client, operation, reply)
         return _unless_violated(reply)
+
+    async def _send(
+        self,
+        connection: Connection,
+        nodes: Sequence[ClusterNode],
+        operation: str,
+        values: Sequence[Any],
+        host: str,
+    ) -> Reply:
+        """Send an operation to one of some nodes, and return the reply with that node's cluster."""
+        reply = await self.as_tester(connection.invoke(operation, values), host)
+        reply.cluster_tag = next((e for e in nodes if e.name == reply.node), nodes[0]).cluster_tag
+        return reply
 
     async def _flow(
         self, client: Client, name: str, values: Sequence[Any], on: Any, origin: Any
@@ -235,6 +245,8 @@ class CallExecutor:
             except StopIteration as end:
                 ended = cast("Reply", end.value)
                 ended.last_step = reply
+                if reply is not None:
+                    ended.cluster_tag = reply.cluster_tag
                 return ended
             if isinstance(action, tuple):
                 reply = await self._invoke(client, action[0].operation, action[1], on, origin)
@@ -413,5 +425,5 @@ def _unless_violated(reply: Reply) -> Reply:
 
 
 def _failure_details(reply: Reply) -> str:
-    destination = f" on {reply.node}" if reply.node else ""
+    destination = f" on {reply.display_node}" if reply.node else ""
     return f": {reply.error}{destination}" if reply.error else destination

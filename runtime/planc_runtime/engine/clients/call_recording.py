@@ -130,6 +130,8 @@ def _set_reply(operation: Recorded, reply: Reply, world: World) -> None:
     operation.value = reply.value
     operation.error, operation.error_class = reply.error, reply.error_class
     operation.node = reply.node
+    if reply.cluster_tag.name is not None:
+        operation.cluster_tag = reply.cluster_tag
 
 
 def _records_all_calls(config: ScenarioConfig, client: Client, name: str) -> bool:

@@ -247,6 +247,7 @@ class LoadRunner:
 
     def _spec(self, workload: Workload, rate: Any = None) -> LoadSpec:
         spec = load_spec(workload, self.context, rate)
+        spec = replace(spec, cluster_tag=self.topology.tag_of(workload.on.name))
         if suffix := self.topology.key_suffix:
             keys = replace(spec.keys, name=self.reserved_keys.key_prefix(workload))
             return replace(spec, keys=keys, client_suffix=suffix)

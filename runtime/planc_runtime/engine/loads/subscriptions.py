@@ -204,8 +204,9 @@ class SubscriptionRunner:
         host = f"client-{workload.name}-s{position}"
         self.topology.hosts[host] = None
         means, name = Meaning("subscribe", roles), workload.name + SUBSCRIBERS
+        tag = self.topology.tag_of(cluster.name)
         invocations = {
-            kind: Invocation(operation.name, name, means, {KIND: kind})
+            kind: Invocation(operation.name, name, means, {KIND: kind}, tag)
             for kind in (CONNECT, DELIVERY, END)
         }
         suffix, world = self.topology.key_suffix, self.topology.world

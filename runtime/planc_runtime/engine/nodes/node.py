@@ -22,6 +22,8 @@ from planc_runtime.engine.nodes.picklable_snapshots import (
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
+from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.external_nodes import ExternalNode, PodNode
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -94,9 +96,14 @@ class ClusterNode:
         zone: str | None = None,
         spare: bool = False,
         label: str | None = None,
+        displays_cluster: bool = False,
     ) -> None:
         self.name = name
+        """It is unique only within its cluster."""
         self.cluster = cluster
+        self.cluster_tag = ClusterTag(cluster, displays_cluster)
+        self.display_name = self.cluster_tag.display_name(name)
+        """Its name in messages and results, which is unique in the scenario."""
         self.index = index
         self.zone = zone
         self.spare = spare
@@ -157,6 +164,10 @@ class ClusterNode:
 
     def __repr__(self) -> str:
         return self.name
+
+    def received(self, operation: Operation) -> bool:
+        """Return whether an operation was sent to this node."""
+        return operation.node == self.name and operation.cluster == self.cluster
 
     # --- fields for expressions
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.targets import SharesData
 
 if TYPE_CHECKING:
@@ -33,6 +34,8 @@ class Topology:
     ready_at: dict[str, float] = field(default_factory=dict)
     """For each cluster, the time at which it and the clusters launched with it were ready."""
     has_earlier_data: bool = False
+    has_several_clusters: bool = False
+    """It includes clusters that start later, because a node's display name must never change."""
     hang_up_switches: Switches = field(init=False, default_factory=dict)
     moving_names: dict[str, MovingName] = field(init=False, default_factory=dict)
     key_suffix: str = field(init=False, default="")
@@ -48,6 +51,10 @@ class Topology:
 
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())
+
+    def tag_of(self, cluster: str) -> ClusterTag:
+        nodes = self.nodes_of(cluster)
+        return nodes[0].cluster_tag if nodes else ClusterTag(cluster, self.has_several_clusters)
 
     def node_on(self, host: str) -> ClusterNode:
         return next(node for node in self.nodes() if node.machine == host)

@@ -39,6 +39,9 @@ class NodePlacer:
 
     async def place(self, clusters: Sequence[Cluster]) -> None:
         """Add clusters to the topology, with an address and directories for every node."""
+        # Hand-written code may compute the name of a cluster, which its declaration then lacks.
+        names = {*self.topology.clusters, *(each.name for each in clusters)}
+        self.topology.has_several_clusters = len(names | self.config.declaration.cluster_names) > 1
         if not isinstance(self.topology.world, AttachesClusters):
             for cluster in sorted(clusters, key=lambda each: each.network_of is not None):
                 self.topology.clusters[cluster.name] = await self._place_cluster(cluster)
@@ -70,6 +73,7 @@ class NodePlacer:
                 zone=members.zone,
                 spare=members.spare,
                 label=members.name,
+                displays_cluster=self.topology.has_several_clusters,
             )
             node.ip6 = _ip6(created.placement, self.topology.world)
             node.declaration, node.settings = cluster, cluster.settings

@@ -231,15 +231,12 @@ class CrossServiceChecks:
         deadline: float,
     ) -> None:
         """Send operations again once they have appeared, each until the service processes it."""
-        clusters = {each.name: each.on.name for each in self.phases.workloads}
         for each in operations:
             while self.context.now() < deadline:
                 if not has_appeared(self._request(wanted, each).id, snapshots):
                     await asyncio.sleep(_REPEAT_PAUSE)
                     continue
-                reply = await self.reader.executor.repeat(
-                    wanted.operations.client, each, clusters.get(each.workload)
-                )
+                reply = await self.reader.executor.repeat(wanted.operations.client, each)
                 if reply.succeeded or reply.reply_class in REFUSED:
                     break
                 await asyncio.sleep(_REPEAT_PAUSE)

@@ -33,6 +33,7 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Operation, Workload
@@ -143,6 +144,7 @@ class FinalReads:
             self.client_factory,
             self.absent_keys,
             client,
+            self.client_factory.topology.tag_of(workload.on.name),
             endpoints,
             self.oplog.history,
             ("final reads", workload.name),
@@ -172,6 +174,7 @@ class FinalReads:
                         self.client_factory,
                         self.absent_keys,
                         client,
+                        self.client_factory.topology.tag_of(cluster),
                         endpoints,
                         self.oplog.history,
                         stream,
@@ -263,6 +266,7 @@ class FinalReads:
                         self.client_factory,
                         self.absent_keys,
                         readers[key],
+                        self.client_factory.topology.tag_of(cluster),
                         endpoints,
                         history,
                         stream,
@@ -301,6 +305,7 @@ class _Reader:
     client_factory: ClientFactory
     absent_keys: AbsentKeys
     client: Client
+    cluster_tag: ClusterTag
     endpoints: Sequence[Endpoint]
     history: History
     stream: tuple[Any, ...]
@@ -386,6 +391,7 @@ class _Reader:
         while True:
             now = self.world.now()
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
+            operation.cluster_tag = self.cluster_tag
             self.config.added[Added.FINAL_READ] += 1
             reply = await connection.invoke(read.name, args)
             absent = is_not_found(self.client, read.name, reply)

@@ -41,6 +41,7 @@ class _Consumer:
     client: Client
     dequeue: Operation
     args: tuple[Any, ...]
+    cluster: str
     endpoints: list[Endpoint]
 
 
@@ -95,21 +96,22 @@ class QueueDrain:
             cluster = own.on.name
             clients = [own.client, *(each.client for each in loads if each.on.name == cluster)]
         else:
-            clients = [each for each in declared(names, Client) if put.called in each.operations]
-            serving = (
-                n for n, nodes in self.topology.clusters.items() if served_by(clients[0], nodes)
-            )
-            cluster = next(serving, "") if clients else ""
-        for client in clients if cluster else ():
+            cluster = put.cluster or ""
+            clients = [
+                each
+                for each in declared(names, Client)
+                if put.called in each.operations
+                and served_by(each, self.topology.nodes_of(cluster))
+            ]
+        for client in clients:
             dequeue = operation_of(client, "dequeue")
             if dequeue is None or (dequeue.meaning.key is not None) != (len(put.args) > 1):
                 continue
             roles = dequeue.meaning.roles
             if set(roles) <= {"key", "part", "client"}:
                 args = tuple(_CONSUMER if role == "client" else put.key for role in roles)
-                return _Consumer(
-                    client, dequeue, args, self.client_factory.endpoints_of(client, cluster)
-                )
+                endpoints = self.client_factory.endpoints_of(client, cluster)
+                return _Consumer(client, dequeue, args, cluster, endpoints)
         return None
 
     async def _dequeue_all(
@@ -128,6 +130,7 @@ class QueueDrain:
         try:
             while repeats < _MAX_REDELIVERIES and now() <= deadline:
                 operation = Recorded(-1, process, name, consumer.args, now(), now(), means=means)
+                operation.cluster_tag = self.topology.tag_of(consumer.cluster)
                 self.config.added[Added.DEQUEUE] += 1
                 self.oplog.history.begin(operation)
                 complete_operation(
