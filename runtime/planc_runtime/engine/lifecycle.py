@@ -32,17 +32,17 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.service_recovery import ServiceRecovery
+from planc_runtime.engine.summary.run_summary import (
+    ScenarioOutcome,
+    is_scenario_error,
+    record_error,
+)
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
 from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
 from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.reach import Reach
-from planc_runtime.engine.verdicts.scenario_verdict import (
-    ScenarioOutcome,
-    is_scenario_error,
-    record_error,
-)
 from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook

@@ -22,9 +22,9 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.version_switches import is_at_least
-from planc_runtime.engine.verdicts import scenario_verdict
-from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
-from planc_runtime.engine.verdicts.joint_verdict import FinishedRun, join
+from planc_runtime.engine.summary import run_summary
+from planc_runtime.engine.summary.failure_message import ScenarioFailed
+from planc_runtime.engine.summary.joint_summary import FinishedRun, join
 from planc_runtime.errors import NotSupported
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -51,7 +51,7 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    new_summary = partial(scenario_verdict.initial_summary, declaration, parameters, options, test)
+    new_summary = partial(run_summary.initial_summary, declaration, parameters, options, test)
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
     config = ScenarioConfig(declaration, options, summary.seed, folder)
     may_stress = declaration.stress is not False and is_at_least(STRESS_RUNS, config)

@@ -67,3 +67,12 @@ class ScenarioConfig:
     def rng(self, *name: Any) -> Random:
         """Return a random stream that depends only on the seed and its name."""
         return Random("/".join(map(str, (self.seed, *name))))
+
+
+def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
+    location = declaration.location
+    return (
+        locate(location, declaration.plan.source)
+        if location
+        else PlanLine(declaration.plan.source, 0)
+    )

@@ -24,6 +24,9 @@ from planc_runtime.engine.clients.follow_up import FollowUp
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.controls_adapter import ControlledRun
+from planc_runtime.engine.evidence.convergence_retries import Convergence
+from planc_runtime.engine.evidence.final_reads import FinalReads
+from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
@@ -77,16 +80,15 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.summary.run_summary import ScenarioOutcome
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.upgrader import Upgrader
 from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.baseline_comparison import Baselines
-from planc_runtime.engine.verdicts.convergence_retries import Convergence
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
-from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checks import HistoryChecks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
@@ -95,10 +97,8 @@ from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
-from planc_runtime.engine.verdicts.queue_drain import QueueDrain
 from planc_runtime.engine.verdicts.reach import OverlapCheck, Reach
 from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
-from planc_runtime.engine.verdicts.scenario_verdict import ScenarioOutcome
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.backend import World

@@ -81,7 +81,7 @@ def _imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
 
 def _write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
     from planc_runtime.engine.scenario_folder import copy_plan, reset_folder, scenario_folder
-    from planc_runtime.engine.verdicts.scenario_verdict import initial_summary
+    from planc_runtime.engine.summary.run_summary import initial_summary
 
     options, test = _options(item, declaration), _test(item)
     folder = scenario_folder(declaration.plan.key, test, options)
@@ -105,7 +105,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     declaration = declaration_of(pyfuncitem)
     if declaration is None:
         return None
-    from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
+    from planc_runtime.engine.summary.failure_message import ScenarioFailed
     from planc_runtime.results.summary import ScenarioVerdict
 
     if request_of(pyfuncitem.config).skip_known_bugs and (
@@ -345,7 +345,7 @@ def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSumm
 
 
 def _is_verdict(error: BaseException) -> bool:
-    from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
+    from planc_runtime.engine.summary.failure_message import ScenarioFailed
 
     return isinstance(error, ScenarioFailed)
 
@@ -359,7 +359,7 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
         ReprTraceback,
     )
 
-    from planc_runtime.engine.verdicts.failure_message import headline, render
+    from planc_runtime.engine.summary.failure_message import headline, render
 
     entry = ReprEntryNative([render(_with_directory(item, summary)) + "\n"])
     crash = ReprFileLocation(str(item.path), (item.location[1] or 0) + 1, headline(summary))

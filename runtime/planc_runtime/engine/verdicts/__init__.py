@@ -1,1 +1,1 @@
-"""Evaluation of expectations, and the verdict of the scenario as a whole."""
+"""Judgement of the evidence: the result of each expectation, and the verdict of the scenario."""

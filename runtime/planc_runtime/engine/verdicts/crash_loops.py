@@ -15,10 +15,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import UNPROBED_START
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.verdicts.scenario_verdict import locate_scenario
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus

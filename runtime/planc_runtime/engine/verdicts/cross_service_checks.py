@@ -28,6 +28,8 @@ from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, errors_in, values_in
 from planc_runtime.engine.clients.sent_operations import sent_operations
+from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation, Results
+from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience
@@ -35,8 +37,6 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
-from planc_runtime.engine.verdicts.cross_service_confirmation import Confirmation, Results
-from planc_runtime.engine.verdicts.cross_service_replicas import with_replicas
 from planc_runtime.engine.verdicts.cross_service_values import (
     bind,
     ids_in,

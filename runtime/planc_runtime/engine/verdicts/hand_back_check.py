@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from planc_runtime.engine.monitor.unexpected_exits import PROBE_GRACE_PERIOD
-from planc_runtime.engine.verdicts.scenario_verdict import locate_scenario
+from planc_runtime.engine.scenario_config import locate_scenario
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import World

@@ -10,6 +10,10 @@ from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.checkers.windowed_history import windowed
+from planc_runtime.engine.evidence.convergence_retries import Convergence, retries
+from planc_runtime.engine.evidence.final_reads import FinalReads
+from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
+from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -21,7 +25,6 @@ from planc_runtime.engine.state.version_switches import keeps_evidence
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst
-from planc_runtime.engine.verdicts.convergence_retries import Convergence, retries
 from planc_runtime.engine.verdicts.fault_evidence_checks import (
     OF_MESSAGES,
     durable_across,
@@ -30,15 +33,12 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
     lacks_sessions,
     lacks_survivors,
 )
-from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
-from planc_runtime.engine.verdicts.interrupted_takes import unless_interrupted
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
     OF_LOCKS,
     with_lease_hint,
     with_leases,
 )
-from planc_runtime.engine.verdicts.queue_drain import QueueDrain
 from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults

@@ -19,10 +19,11 @@ from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.summary.violation_log_lines import lines_near
 from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
@@ -32,7 +33,6 @@ from planc_runtime.engine.verdicts.load_errors import (
     failed_commands,
 )
 from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
-from planc_runtime.engine.verdicts.violation_log_lines import lines_near
 from planc_runtime.errors import (
     Aborted,
     BuildFailed,
@@ -198,15 +198,6 @@ def _skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
     if cause.fault:
         kind = ResultKind.FAULT_UNSUPPORTED
         summary.reasons.append(Reason(kind=kind, text=because, fault=cause.fault))
-
-
-def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
-    location = declaration.location
-    return (
-        locate(location, declaration.plan.source)
-        if location
-        else PlanLine(declaration.plan.source, 0)
-    )
 
 
 def _ended_step(summary: ScenarioSummary, error: PlancError, line: PlanLine) -> None:

@@ -9,9 +9,9 @@ from collections.abc import AsyncIterator, Callable, Hashable
 from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.engine.verdicts.final_reads import FinalReads
 from planc_runtime.history.verdict import Result, Verdict
 
 CONVERGENCE = 10.0

@@ -13,13 +13,13 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE, retries
+from planc_runtime.engine.evidence.interrupted_takes import are_accounted_for
 from planc_runtime.engine.loads.key_reservation_policy import operation_of
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.convergence_retries import CONVERGENCE, retries
-from planc_runtime.engine.verdicts.interrupted_takes import are_accounted_for
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.engine.state.run_notes import Claim, RunNotes
+from planc_runtime.engine.summary.run_summary import conclude_from_results
 from planc_runtime.engine.verdicts.reach import OVERLAPS
-from planc_runtime.engine.verdicts.scenario_verdict import conclude_from_results
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
     ExpectationSummary,

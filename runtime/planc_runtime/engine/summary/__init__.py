@@ -1,0 +1,1 @@
+"""Assembly of a scenario's summary, and the wording of its verdict."""
