@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine import wiring
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.overload.detector import PERIOD, OverloadMonitor
 from planc_runtime.engine.verdicts.overload_correction import DISCOUNT, OverloadCorrection
+from planc_runtime.engine.wiring import state
 from planc_runtime.history import Outcome, Timeline
 from planc_runtime.results.summary import ScenarioVerdict
 from support.histories import history, op
@@ -30,7 +30,7 @@ def overloaded(monkeypatch: pytest.MonkeyPatch) -> None:
             super().__init__(clock)
             self.spans = [OVERLOADED]
 
-    monkeypatch.setattr(wiring, "OverloadMonitor", Always)
+    monkeypatch.setattr(state, "OverloadMonitor", Always)
 
 
 TWO_LEADERS = "await s.eventually(planc.count(planc.leaders(store)) == 2, within=1.0)"
@@ -196,7 +196,7 @@ def test_a_wait_for_a_cpu_excuses_only_what_it_explains(
             super().__init__(clock)
             self.nodes.periods = [Period(n / 10, (n + 1) / 10, waited) for n in range(100)]
 
-    monkeypatch.setattr(wiring, "OverloadMonitor", Contended)
+    monkeypatch.setattr(state, "OverloadMonitor", Contended)
     summary = play(step)
     assert summary.verdict == verdict, summary.because
     assert ("the nodes waited for a CPU" in summary.because) == (verdict == "inconclusive")

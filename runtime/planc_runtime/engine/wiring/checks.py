@@ -1,0 +1,134 @@
+"""Construction of the components that judge expectations."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.engine.verdicts.baseline_comparison import Baselines
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.verdicts.history_checks import HistoryChecks
+from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
+from planc_runtime.engine.verdicts.log_checks import LogChecks
+from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
+from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
+from planc_runtime.engine.verdicts.reach import OverlapCheck
+from planc_runtime.engine.wiring.evidence import Evidence
+from planc_runtime.engine.wiring.monitoring import Monitoring
+from planc_runtime.engine.wiring.requests import Requests
+from planc_runtime.engine.wiring.state import RunState
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+
+
+@dataclass(frozen=True, slots=True)
+class Checks:
+    conditions: Conditions
+    explorer: StateMachineExplorer
+    measures: MeasureChecks
+    overlaps: OverlapCheck
+    evaluator: ExpectationEvaluator
+    inconclusive: InconclusiveReasons
+    cross_service: Callable[[], CrossServiceChecks]
+    leaks: Callable[[], LeakChecks]
+
+
+def build_checks(
+    run: RunState, monitoring: Monitoring, requests: Requests, evidence: Evidence
+) -> Checks:
+    config, topology, context, recorder = run.config, run.topology, run.context, run.recorder
+    oplog, phases, observer = run.oplog, run.phases, monitoring.observer
+    conditions = Conditions(
+        topology,
+        context,
+        recorder,
+        run.observations,
+        run.overload,
+        observer,
+        requests.fanout,
+        requests.controls,
+    )
+    explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
+    overload_check = OverloadCheck(phases, run.overload)
+    measures = MeasureChecks(
+        topology,
+        context,
+        oplog,
+        phases,
+        monitoring.gauges,
+        monitoring.scraper,
+        overload_check,
+        config.errors,
+    )
+    overlaps = OverlapCheck(oplog, phases)
+    cross_service = partial(_cross_service_checks, run, evidence)
+    evaluator = ExpectationEvaluator(
+        context,
+        oplog,
+        phases,
+        run.observations,
+        conditions,
+        explorer,
+        _history_checks(run, monitoring, evidence),
+        LogChecks(config, topology, context, phases, monitoring.log_timestamps),
+        overload_check,
+        measures,
+        Baselines(config, run.world, context, recorder, phases),
+        cross_service,
+        overlaps,
+    )
+    inconclusive = InconclusiveReasons(
+        config, recorder, oplog, phases, run.faults, requests.absent_keys, overload_check
+    )
+    leaks = partial(_leak_checks, run, observer, requests.controls)
+    return Checks(
+        conditions, explorer, measures, overlaps, evaluator, inconclusive, cross_service, leaks
+    )
+
+
+def _history_checks(run: RunState, monitoring: Monitoring, evidence: Evidence) -> HistoryChecks:
+    return HistoryChecks(
+        run.config,
+        run.topology,
+        run.oplog,
+        run.phases,
+        run.faults,
+        run.time_limit,
+        monitoring.user_code,
+        evidence.final_reads,
+        evidence.queue_drain,
+        evidence.convergence,
+    )
+
+
+def _cross_service_checks(run: RunState, evidence: Evidence) -> CrossServiceChecks:
+    # Imported late, because few scenarios need them.
+    from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+
+    return CrossServiceChecks(
+        run.context,
+        run.oplog,
+        run.phases,
+        run.faults,
+        run.overload,
+        evidence.sources,
+        evidence.replicas,
+        run.simulator,
+    )
+
+
+def _leak_checks(run: RunState, observer: Observer, controls: Controller) -> LeakChecks:
+    # Imported late, because few scenarios need them.
+    from planc_runtime.engine.monitor.level_sampler import LevelSampler
+    from planc_runtime.engine.verdicts.leak_checks import LeakChecks
+
+    sampler = LevelSampler(run.context, run.topology, observer)
+    return LeakChecks(sampler, run.recorder, controls, run.time_limit)

@@ -1,0 +1,74 @@
+"""Construction of the components that send requests to gather evidence: loads and later reads."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc_runtime.engine.calls.replica_finder import ReplicaFinder
+from planc_runtime.engine.calls.source_reader import SourceReader
+from planc_runtime.engine.evidence.convergence_retries import Convergence
+from planc_runtime.engine.evidence.final_reads import FinalReads
+from planc_runtime.engine.evidence.queue_drain import QueueDrain
+from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.policy import LoadPolicy
+from planc_runtime.engine.loads.recoveries import RecoveryWatcher
+from planc_runtime.engine.loads.runner import LoadRunner
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.engine.wiring.monitoring import Monitoring
+from planc_runtime.engine.wiring.requests import Requests
+from planc_runtime.engine.wiring.state import RunState
+from planc_vocabulary.simulator_versions import STRESS_RUNS
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    load_policy: LoadPolicy
+    load_runner: LoadRunner
+    final_reads: FinalReads
+    queue_drain: QueueDrain
+    convergence: Convergence
+    sources: SourceReader
+    replicas: ReplicaFinder
+
+
+def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) -> Evidence:
+    config, topology, context = run.config, run.topology, run.context
+    oplog, phases, faults, clients = run.oplog, run.phases, run.faults, requests.client_factory
+    load_policy = _load_policy(config)(config, phases, faults)
+    reserved_keys = ReservedKeys(config, context, oplog, phases, load_policy.rules)
+    load_runner = LoadRunner(
+        config,
+        topology,
+        context,
+        run.recorder,
+        oplog,
+        phases,
+        faults,
+        run.overload,
+        requests.controls,
+        clients,
+        reserved_keys,
+        RecoveryWatcher(context, faults, monitoring.readiness),
+        load_policy,
+    )
+    final_reads = FinalReads(
+        config, run.world, oplog, phases, clients, requests.absent_keys, reserved_keys
+    )
+    return Evidence(
+        load_policy,
+        load_runner,
+        final_reads,
+        QueueDrain(config, topology, oplog, phases, clients, faults),
+        Convergence(topology, oplog, final_reads),
+        SourceReader(requests.fanout, requests.executor, config.added),
+        ReplicaFinder(topology, context, faults, clients, requests.default_cluster),
+    )
+
+
+def _load_policy(config: ScenarioConfig) -> type[LoadPolicy]:
+    if is_at_least(STRESS_RUNS, config):
+        return LoadPolicy
+    from planc_runtime.engine.frozen_loads.policy import FrozenPolicy
+
+    return FrozenPolicy

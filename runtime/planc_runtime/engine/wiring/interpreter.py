@@ -1,0 +1,99 @@
+"""Construction of the interpreter of the scenario body, or of the variant that a hunt needs."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
+from typing import Any
+
+from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.wiring.checks import Checks
+from planc_runtime.engine.wiring.monitoring import Monitoring
+from planc_runtime.engine.wiring.recovery import Recovery
+from planc_runtime.engine.wiring.requests import Requests
+from planc_runtime.engine.wiring.state import RunState
+from planc_runtime.engine.wiring.statements import Statements
+
+
+def build_interpreter(
+    run: RunState,
+    monitoring: Monitoring,
+    requests: Requests,
+    checks: Checks,
+    statements: Statements,
+    recovery: Recovery,
+) -> Interpreter:
+    interpreter_of = _variant(run, monitoring, checks, statements, recovery)
+    return interpreter_of(
+        run.config,
+        run.context,
+        run.recorder,
+        requests.controls,
+        requests.executor,
+        checks.conditions,
+        checks.explorer,
+        statements.steps,
+        statements.injectors,
+        statements.launcher,
+        statements.blocks,
+        statements.searches,
+        statements.aborts,
+    )
+
+
+def _variant(
+    run: RunState,
+    monitoring: Monitoring,
+    checks: Checks,
+    statements: Statements,
+    recovery: Recovery,
+) -> Callable[..., Interpreter]:
+    # The variants are imported late, because only a hunt needs them.
+    options = run.config.options
+    if options.points is not None:
+        from planc_runtime.engine.points.load_tracer import LoadTracer
+        from planc_runtime.engine.points.point_probe import PointProbe
+        from planc_runtime.engine.points.trial_loop import TrialLoop
+        from planc_runtime.results.failure_points import Exploration
+
+        probe = PointProbe(
+            run.topology,
+            run.context,
+            run.oplog,
+            run.faults,
+            monitoring.exits,
+            statements.injectors,
+            statements.blocks,
+            statements.waiter,
+        )
+        is_load = Exploration.read(options.points).assignment.is_load
+        explorer_of: Callable[..., Interpreter] = (
+            LoadTracer if is_load else partial(TrialLoop, recovery.interrupted_flows)
+        )
+        return partial(explorer_of, probe, recovery.service, checks.cross_service())
+    if options.quick_until is not None:
+        from planc_runtime.engine.points.round_checks import RoundChecks
+
+        return partial(RoundChecks, recovery.service, checks.cross_service())
+    return Interpreter
+
+
+def build_hold(
+    run: RunState,
+    monitoring: Monitoring,
+    requests: Requests,
+    checks: Checks,
+    statements: Statements,
+    interpreter: Interpreter,
+) -> Callable[[Mapping[str, Any]], Awaitable[None]] | None:
+    """Return the function that keeps the cluster up after the verdict, if it is requested."""
+    config, topology, recorder = run.config, run.topology, run.recorder
+    if config.options.hold_fd is None:
+        return None
+    from planc_runtime.engine.hold.server import HoldServer
+    from planc_runtime.engine.hold.statement_runner import StatementRunner
+
+    runner = StatementRunner(
+        config, topology, recorder, run.faults, interpreter, statements.waiter, checks.inconclusive
+    )
+    return HoldServer(config, topology, recorder, monitoring.exits, requests.callers, runner).hold

@@ -1,0 +1,68 @@
+"""Construction of the probes and the monitors that watch the nodes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.monitors import Monitors
+from planc_runtime.engine.monitor.node_value_readers import ValueReaders
+from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
+from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.readiness import Readiness
+from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.engine.wiring.state import RunState
+
+
+@dataclass(frozen=True, slots=True)
+class Monitoring:
+    user_code: UserCode
+    commands: NodeCommands
+    readiness: Readiness
+    log_timestamps: LogTimestamps
+    exits: UnexpectedExits
+    supervisor: RestartSupervisor
+    observer: Observer
+    gauges: ResourceGauges
+    scraper: MetricsScraper
+    monitors: Monitors
+    context: EvalContext
+    """The run's context, extended with the values that are read from the nodes."""
+
+
+def build_monitoring(run: RunState) -> Monitoring:
+    config, world, topology, context = run.config, run.world, run.topology, run.context
+    recorder, faults = run.recorder, run.faults
+    user_code = UserCode(config, topology, recorder, run.oplog, run.overload, run.time_limit)
+    commands = NodeCommands(config, world, context)
+    readiness = Readiness(config, world, context, user_code, commands)
+    status_probe = StatusProbe(context, user_code, commands, config.added)
+    log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
+    exits = UnexpectedExits(config, world, faults)
+    faults.before_healing = exits.check_child_crashes
+    exits.on_violation = lambda: recorder.node_exited(is_after_step=bool(faults.at_steps()))
+    supervisor = RestartSupervisor(world.now, exits)
+    observer = Observer(world, recorder, run.observations, status_probe, log_timestamps, exits)
+    gauges = ResourceGauges(config, topology, context)
+    scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
+    monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
+    readers = ValueReaders(topology, user_code, readiness, scraper).by_name()
+    return Monitoring(
+        user_code,
+        commands,
+        readiness,
+        log_timestamps,
+        exits,
+        supervisor,
+        observer,
+        gauges,
+        scraper,
+        monitors,
+        context.with_readers(readers),
+    )

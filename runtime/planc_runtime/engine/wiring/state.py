@@ -1,0 +1,75 @@
+"""Construction of the state of a run, which every other component reads or writes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from random import SystemRandom
+
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.replay_command import simulator_version
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.cluster_view import ClusterView
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.state.node_observation_history import Observations
+from planc_runtime.engine.state.operation_log import FIRST_ID, SHARED_VALUES, OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.backend import World
+from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.workloads.unique_counter import UniqueCounter
+from planc_vocabulary.scenario_facts import Feature
+from planc_vocabulary.simulator_versions import heals_by_node
+
+
+@dataclass(frozen=True, slots=True)
+class RunState:
+    config: ScenarioConfig
+    world: World
+    simulator: int | None
+    recorder: Recorder
+    topology: Topology
+    faults: ActiveFaults
+    oplog: OperationLog
+    phases: RunPhases
+    observations: Observations
+    context: EvalContext
+    time_limit: TimeLimit
+    overload: OverloadMonitor
+
+
+def build_state(
+    config: ScenarioConfig, summary: ScenarioSummary, world: World, notes: RunNotes | None
+) -> RunState:
+    events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
+    summary.added = config.added
+    recorder = Recorder(config, summary, events, notes)
+    topology = Topology(world, has_earlier_data=config.fresh_keys)
+    simulator = simulator_version(config.declaration, config.options)
+    faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(simulator))
+    first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
+    if topology.key_suffix:
+        first_value = SystemRandom().choice(SHARED_VALUES)
+    oplog = OperationLog(values=UniqueCounter(first_value))
+    phases = RunPhases(world.now, oplog, faults)
+    observations = Observations(world.now)
+    view = ClusterView(topology, observations, oplog.values)
+    context = EvalContext(view, oplog.history, world.now, config.rng, observations.polled.wait)
+    return RunState(
+        config,
+        world,
+        simulator,
+        recorder,
+        topology,
+        faults,
+        oplog,
+        phases,
+        observations,
+        context,
+        TimeLimit(),
+        OverloadMonitor(world.now),
+    )

@@ -1,0 +1,142 @@
+"""Construction of the components that execute steps, faults, blocks and searches."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+from planc_runtime.engine.inputs.workload_values import WorkloadValues
+from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.engine.statements.search_loop_factory import Searches
+from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.upgrades.upgrader import Upgrader
+from planc_runtime.engine.wiring.checks import Checks
+from planc_runtime.engine.wiring.evidence import Evidence
+from planc_runtime.engine.wiring.monitoring import Monitoring
+from planc_runtime.engine.wiring.requests import Requests
+from planc_runtime.engine.wiring.startup import build_launcher, build_startup
+from planc_runtime.engine.wiring.state import RunState
+from planc_runtime.faults.injector import FaultInjector
+from planc_runtime.interfaces.targets import InjectsThroughHooks
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.suites.runner import SuiteRunner
+    from planc_runtime.plan.entities import Suite
+
+
+@dataclass(frozen=True, slots=True)
+class Statements:
+    missed_deadlines: MissedDeadlines
+    steps: StepRunner
+    injectors: Callable[..., FaultInjector]
+    launcher: ClusterLauncher
+    waiter: StartWaiter
+    blocks: BlockRunner
+    searches: Searches
+    aborts: AbortMonitor
+
+
+def build_statements(
+    run: RunState, monitoring: Monitoring, requests: Requests, evidence: Evidence, checks: Checks
+) -> Statements:
+    config, context, recorder = run.config, run.context, run.recorder
+    oplog, phases, faults, conditions = run.oplog, run.phases, run.faults, checks.conditions
+    missed_deadlines = MissedDeadlines(config, conditions, faults)
+    steps = StepRunner(
+        context,
+        recorder,
+        oplog,
+        phases,
+        faults,
+        requests.controls,
+        requests.fanout,
+        requests.executor,
+        conditions,
+        checks.evaluator,
+        missed_deadlines,
+        checks.leaks,
+    )
+    startup = build_startup(run, monitoring, requests)
+    injectors = _injectors(run, requests, evidence, checks, steps, startup.upgrader)
+    launcher = build_launcher(run, monitoring, requests, startup, injectors)
+    values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
+    blocks = BlockRunner(
+        config,
+        context,
+        recorder,
+        oplog,
+        phases,
+        conditions,
+        injectors,
+        evidence.load_runner,
+        values,
+        startup.upgrader,
+        partial(_open_suite, run, startup.waiter),
+    )
+    backlog = BacklogDrain(run.topology, context, oplog, phases, blocks, config.added)
+    searches = Searches(
+        config,
+        run.world,
+        context,
+        recorder,
+        phases,
+        monitoring.user_code,
+        checks.inconclusive,
+        backlog,
+        steps.thresholds,
+    )
+    aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
+    return Statements(
+        missed_deadlines, steps, injectors, launcher, startup.waiter, blocks, searches, aborts
+    )
+
+
+def _injectors(
+    run: RunState,
+    requests: Requests,
+    evidence: Evidence,
+    checks: Checks,
+    steps: StepRunner,
+    upgrader: Upgrader,
+) -> Callable[..., FaultInjector]:
+    is_running_system = isinstance(run.world, InjectsThroughHooks)
+    # The first fault depends on the responses that a load has received so far.
+    run.oplog.is_watched |= is_running_system and bool(run.config.declaration.facts.faults)
+    withhold_fault = checks.inconclusive.rejected_load.withhold_fault
+    return partial(
+        FaultInjector,
+        run.topology,
+        run.context,
+        run.recorder.pending,
+        run.faults,
+        Counter[str](),
+        steps.take,
+        requests.controls.fault_injected,
+        upgrader,
+        before_fault=withhold_fault if is_running_system else None,
+        approach=evidence.load_policy.approach,
+    )
+
+
+async def _open_suite(run: RunState, waiter: StartWaiter, suite: Suite) -> SuiteRunner:
+    # Imported late, because few scenarios run a test suite.
+    from planc_runtime.engine.suites.factory import open_suite
+
+    return await open_suite(
+        suite,
+        run.config,
+        run.topology,
+        run.context,
+        run.recorder,
+        run.faults,
+        run.overload,
+        waiter.wait_ready,
+    )
