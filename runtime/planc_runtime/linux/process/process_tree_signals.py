@@ -1,9 +1,9 @@
 """Race-free killing, pausing and resuming of all descendants of this process.
 
 A process tree can grow faster than it is traversed. A signal to a process group avoids that race,
-because the kernel delivers it to all members at once and restarts a concurrent fork. The functions
-therefore signal groups and repeat until they find no new group. A node has its own session, so its
-groups have no other members.
+because the kernel delivers it to all members at once, also to the child of a concurrent fork. The
+functions therefore signal groups and repeat until they find no new group. A node has its own
+session, so its groups have no other members.
 """
 
 from __future__ import annotations
@@ -66,16 +66,23 @@ def kill_orphans(known: set[int]) -> list[int]:
 
 def pause(within: float) -> tuple[list[int], bool]:
     """Send SIGSTOP to all descendants. Return their pids and whether all stopped in time."""
-    return _until(signal.SIGSTOP, procfs.is_stopped, within)
+    deadline = time.monotonic() + within
+    while True:
+        pids, stopped = _until(signal.SIGSTOP, procfs.is_stopped, deadline)
+        # A process that is inside fork completes it before it stops, so only a listing that
+        # starts after all have stopped is complete.
+        if not stopped or {entry.pid for entry in procfs.descendants(os.getpid())} <= set(pids):
+            return pids, stopped
+        if time.monotonic() > deadline:
+            return pids, False
 
 
 def resume(within: float) -> tuple[list[int], bool]:
     """Send SIGCONT to all descendants. Return their pids and whether all resumed in time."""
-    return _until(signal.SIGCONT, lambda pid: not _is_stopped_now(pid), within)
+    return _until(signal.SIGCONT, lambda pid: not _is_stopped_now(pid), time.monotonic() + within)
 
 
-def _until(number: int, reached: Callable[[int], bool], within: float) -> tuple[list[int], bool]:
-    deadline = time.monotonic() + within
+def _until(number: int, reached: Callable[[int], bool], deadline: float) -> tuple[list[int], bool]:
     sent: set[int] = set()
     while True:
         last = time.monotonic() > deadline

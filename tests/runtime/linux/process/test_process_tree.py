@@ -37,3 +37,20 @@ def test_a_process_that_does_not_stop_is_not_reported_as_stopped(
 ) -> None:
     monkeypatch.setattr(procfs, "is_stopped", lambda pid: pid != 2)
     assert process_tree_signals.pause(0.05) == ([1, 2], False)
+
+
+def test_a_fork_that_ends_between_the_listing_and_the_stop_is_reported(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    tree = {1: procfs.Process(1, 0, 10, "R")}
+
+    def is_stopped(pid: int) -> bool:
+        """A process that is inside `fork` stops only after it has added a child to its group."""
+        tree[2] = procfs.Process(2, 1, 10, "T")
+        return True
+
+    monkeypatch.setattr(procfs, "descendants", lambda root: list(tree.values()))
+    monkeypatch.setattr(procfs, "is_stopped", is_stopped)
+    monkeypatch.setattr(process_tree_signals, "send_group", lambda group, number: None)
+
+    assert process_tree_signals.pause(60.0) == ([1, 2], True)
