@@ -12,7 +12,7 @@ those of the compiler's tables (planc.vocabulary).
 from __future__ import annotations
 
 import contextvars
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
@@ -450,6 +450,18 @@ class RecordsMessages(Protocol):
     def messages(self) -> Iterator[Mapping[str, Any]]:
         """Yield the most recent messages in order, with the keys t, arrived (None if lost), from,
         to, size and text.
+        """
+
+
+@runtime_checkable
+class ObservesCalls(Protocol):
+    """A world that sees which of its nodes use which others."""
+
+    def calls(self) -> Collection[tuple[str, str]] | None:
+        """Return each pair of hosts of which the first has tried to reach the second, so far.
+
+        A world that cannot tell which side began lists both orders. None means that it cannot see
+        the traffic on this host.
         """
 
 

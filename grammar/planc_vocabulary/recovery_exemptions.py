@@ -1,0 +1,169 @@
+"""Table of the cases in which planc does not require that a service works again after its faults.
+
+The runtime prints each exemption that applies, `planc diff` reports an edit that introduces one,
+and the manual lists them. None of the three knows an exemption that is not a row here.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import Enum, StrEnum, auto
+
+from planc_vocabulary.faults import FAULTS, HEALED_BY_START
+
+
+class Checked(Enum):
+    """What must work again."""
+
+    LOAD = auto()
+    """The requests of a workload with a client."""
+    TAGGED_LOAD = auto()
+    """The same in a scenario with `tags serves-again`."""
+    FLOW = auto()
+    """The work of the flows that a fault has stopped."""
+    COMMAND = auto()
+    """A test command."""
+
+
+class Scope(StrEnum):
+    """What an exemption covers. A node's callers are those that depend on it, also indirectly."""
+
+    CALLERS = "that node and its callers"
+    CHANGES = "the changes on that node and its callers, if another operation works"
+    MEASURED = "the workloads and operations that it measures"
+    FAULT = "that fault"
+    OPERATION = "that operation"
+    TEST = "that test"
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Exemption:
+    condition: str
+    """When it applies, in the words of the manual."""
+    reason: str
+    """The end of its remark. `{line}` and `{node}` stand for its cause."""
+    scope: Scope
+    covers: frozenset[Checked]
+    faults: frozenset[str] = frozenset()
+    """The kinds of faults that can cause it."""
+
+
+_UNTAGGED = frozenset({Checked.LOAD})
+_LOADS = _UNTAGGED | {Checked.TAGGED_LOAD}
+_DAMAGING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and not e.lasts)
+_EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.lasts)
+
+LEFT_DOWN = Exemption(
+    "A node stays down until the last load ends.",
+    "{line} leaves {node} down until the load ends",
+    Scope.CALLERS,
+    _UNTAGGED,
+    HEALED_BY_START,
+)
+NEVER_HEALED = Exemption(
+    "No fault heals before the last load ends.",
+    "{line} lasts until the load ends",
+    Scope.CALLERS,
+    _UNTAGGED,
+    frozenset(kind for kind, e in FAULTS.items() if e.lasts) - HEALED_BY_START,
+)
+DAMAGED_FILES = Exemption(
+    "`flip bits`, `truncate` or `delete` damages the files of a node.",
+    "{line} damages the files of {node}",
+    Scope.CALLERS,
+    frozenset(Checked),
+    _DAMAGING,
+)
+SYNC_IN_DOUBT = Exemption(
+    "No restart follows a `fail fsync`, so a node cannot know what its disk has kept.",
+    "{node} was not restarted after {line} failed its syncs",
+    Scope.CALLERS,
+    _UNTAGGED | {Checked.FLOW},
+    frozenset({"fail_fsync"}),
+)
+EXHAUSTED = Exemption(
+    "A node ran out of disk space, memory or files, or its syncs failed. It may stay read-only.",
+    "{node} may stay read-only after {line}",
+    Scope.CHANGES,
+    _UNTAGGED,
+    _EXHAUSTING,
+)
+EXITED = Exemption(
+    "A node has exited, which fails the scenario unless the plan allows it.",
+    "{node} has exited",
+    Scope.CALLERS,
+    _LOADS | {Checked.FLOW},
+)
+EXPECTED_BY_STEP = Exemption(
+    "The last `call` or `http` of its kind after the heal gets a server error or no answer.",
+    "{line} expects an outage",
+    Scope.CALLERS,
+    _UNTAGGED,
+)
+EXPECTED_BY_MEASURE = Exemption(
+    "A recovery would violate a measure, such as `availability after heal == 0%`.",
+    "{line} expects an outage",
+    Scope.MEASURED,
+    _UNTAGGED,
+)
+RESTARTED = Exemption(
+    "A later fault restarts a node while the errors last, and before the time is up.",
+    "it still failed when {line} restarted {node}",
+    Scope.FAULT,
+    _LOADS | {Checked.COMMAND},
+    HEALED_BY_START,
+)
+NEVER_WORKED = Exemption(
+    "An operation never worked, or the declared load breaks it without a fault.",
+    "it does not work without a fault either",
+    Scope.OPERATION,
+    _LOADS,
+)
+DEPENDS_ON_STATE = Exemption(
+    "An operation on a lock or a queue blocks, or is refused while another operation works.",
+    "it may block or be refused in a healthy service",
+    Scope.OPERATION,
+    _LOADS,
+)
+FOLLOWER = Exemption(
+    "A workload's `nodes` have roles, and none of them is the leader any more.",
+    "{node} is no leader, and may refuse requests",
+    Scope.OPERATION,
+    _LOADS,
+)
+NO_SESSION = Exemption(
+    "A repeated request gets 401 or 403, and may lack the session of the load's client.",
+    "planc lacks the session of the load's client",
+    Scope.OPERATION,
+    _LOADS | {Checked.FLOW},
+)
+RESULTS_EXPIRE = Exemption(
+    "The results of a flow expire, or are handed out once, also without a fault.",
+    "its results do not last, so planc cannot tell whether interrupted flows lost accepted work",
+    Scope.OPERATION,
+    frozenset({Checked.FLOW}),
+)
+FAILS_WITHOUT_FAULT = Exemption(
+    "With `tags serves-again`, a test fails before the first fault.",
+    "these tests fail without a fault: {node}",
+    Scope.TEST,
+    frozenset({Checked.COMMAND}),
+)
+
+EXEMPTIONS = (
+    LEFT_DOWN,
+    NEVER_HEALED,
+    DAMAGED_FILES,
+    SYNC_IN_DOUBT,
+    EXHAUSTED,
+    EXITED,
+    EXPECTED_BY_STEP,
+    EXPECTED_BY_MEASURE,
+    RESTARTED,
+    NEVER_WORKED,
+    DEPENDS_ON_STATE,
+    FOLLOWER,
+    NO_SESSION,
+    RESULTS_EXPIRE,
+    FAILS_WITHOUT_FAULT,
+)
