@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import py_compile
 import socket
 import sys
 
@@ -87,3 +88,31 @@ async def claimant(node):
 
     await asyncio.start_server(serve, node.address, 8000)
     await asyncio.Event().wait()
+
+
+async def writer(node, names=("journal",)):
+    """Append SIZE bytes to each file for every request, without a sync."""
+    files = [os.open(node.data / name, os.O_WRONLY | os.O_CREAT | os.O_APPEND) for name in names]
+    for file in files:
+        os.fsync(file)
+
+    async def append(reader, client):
+        while await reader.readline():
+            for file in files:
+                with contextlib.suppress(OSError):
+                    os.write(file, b"x" * int(os.environ["SIZE"]))
+            client.write(b"ok\n")
+
+    await asyncio.start_server(append, node.address, 7000)
+    await asyncio.Event().wait()
+
+
+async def installer(node):
+    """Install and compile a module, and then write data beside it."""
+    module = node.data / "app/table.py"
+    module.parent.mkdir(exist_ok=True)
+    module.write_text(f"ROWS = {'r' * 3000!r}")
+    # A file that is written in the last tick before the node is ready may be data.
+    os.utime(module, (0, module.stat().st_mtime - 1))
+    py_compile.compile(str(module))
+    await writer(node, ("app/journal", "app/state.py"))

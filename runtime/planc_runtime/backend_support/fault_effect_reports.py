@@ -25,6 +25,7 @@ _NOT_QUEUED = "no packet was queued on {where}; increase the load or lower the r
 _NOT_HIT = (
     "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
 )
+_NO_SHORT_WRITE = "no write was short, because the first call that needed space could not be split"
 
 _LINK_COUNTERS = {
     "cut": ("packets", "cut off", _NO_TRAFFIC),
@@ -78,9 +79,9 @@ def name_effect(node: str, unresolved: int) -> Effect:
     return Effect({"failed name lookups": unresolved}, no_effect_message)
 
 
-def power_cut_effect(node: str, seen: int) -> Effect:
+def power_cut_effect(node: str, seen: int, shortfall: str = "") -> Effect:
     no_effect_message = f"{node} had written nothing; add a load that writes before the power cut"
-    return Effect({"earlier file changes and syncs": seen}, no_effect_message)
+    return Effect({"earlier file changes and syncs": seen}, no_effect_message, shortfall)
 
 
 def describe_single_error(rule: DiskRule) -> str:
@@ -99,11 +100,14 @@ def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
             "writes refused": counts.get("refused", 0),
             "queries that found no free space": counts.get("asked", 0),
         }
+        shortfall = "" if counts.get("refused") else "the full disk refused no write"
         if rule.outcome is DiskOutcome.SHORT_WRITE:
             effect_counts["short writes"] = counts.get("shortened", 0)
+            shortfall = "" if counts.get("shortened") else _NO_SHORT_WRITE
         return Effect(
             effect_counts,
             f"{node} wrote nothing that needs space during the fault; add a load that writes",
+            shortfall,
         )
     label, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
     no_effect_message = (

@@ -5,14 +5,16 @@ from __future__ import annotations
 import fnmatch
 import os
 import stat
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from planc_runtime.backend_support.installed_code import InstalledCode, describe_spared
 from planc_runtime.interfaces.backend import Damage
-from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
+from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 
 _MAX_LISTED = 4
 
@@ -51,6 +53,26 @@ def matching_files(data: Path, pattern: str, volumes: Volumes | None = None) -> 
     return sizes
 
 
+def matching_code(
+    data: Path, pattern: str, ready: float, volumes: Volumes | None = None
+) -> frozenset[str]:
+    """Return the matching files that damage spares: code, unless the pattern selects only code."""
+    roots = {"": data} | {f"{point}/": folder for point, folder in (volumes or {}).items()}
+    code = {start: InstalledCode(root, ready, start[:-1]) for start, root in roots.items()}
+
+    def is_code(name: str) -> bool:
+        start = max(filter(name.startswith, code), key=len)
+        return code[start].holds(name[len(start) :])
+
+    names = matching_files(data, pattern, volumes)
+    found = frozenset(filter(is_code, names))
+    return found if len(found) < len(names) else frozenset()
+
+
+def with_spared(evidence: Evidence, spared: Collection[str]) -> Evidence:
+    return replace(evidence, spared=describe_spared(spared))
+
+
 def locate(data: Path, name: str, volumes: Volumes | None = None) -> Path:
     """Return the host's path of a file that `matching_files` has named."""
     for point, folder in sorted((volumes or {}).items(), reverse=True):
@@ -87,11 +109,18 @@ def open_writable(path: Path) -> Iterator[int]:
 
 
 def damage(
-    data: Path, pattern: str, what: Damage, draw: Random, volumes: Volumes | None = None
+    data: Path,
+    pattern: str,
+    what: Damage,
+    draw: Random,
+    volumes: Volumes | None = None,
+    spared: Collection[str] = (),
 ) -> list[SizeChange]:
     """Damage every file in `data` whose relative path matches, and return the sizes read back."""
     result = []
     for name, before in matching_files(data, pattern, volumes).items():
+        if name in spared:
+            continue
         file, remaining = locate(data, name, volumes), what(before, draw)
         with suppress(FileNotFoundError):
             if remaining is None:
@@ -110,4 +139,8 @@ def damage_evidence(node: str, pattern: str, changes: list[SizeChange]) -> Evide
     shown = "; ".join(map(str, changes[:_MAX_LISTED]))
     more = f"; and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
     description = f"{len(changes)} files of {node}, read back: {shown}{more}"
-    return installed(description, files=[list(change) for change in changes])
+    evidence = installed(description, files=[list(change) for change in changes])
+    if any(each.after != each.before for each in changes):
+        return evidence
+    shortfall = "the truncation removed nothing, because every matching file was empty"
+    return replace(evidence, effect=Effect({"matching files": len(changes)}, "", shortfall))

@@ -60,6 +60,16 @@ class Tear:
     def lost_bytes(self) -> int:
         return self.file.size - self.size + sum(high - low for low, high in self.lost)
 
+    @property
+    def is_split(self) -> bool:
+        """Whether some of the changed sectors remain, and others are lost."""
+        return 0 < len(self.lost_sectors) < len(self.file.sectors)
+
+    @property
+    def has_zeros(self) -> bool:
+        """Whether the file is extended by bytes that were not written."""
+        return any(high > self.file.floor for _, high in self.lost)
+
     def apply(self, descriptor: int, durable: Callable[[int, int], bytes]) -> None:
         """Change the file. `durable` reads a range of its durable contents."""
         for each in self.lost:

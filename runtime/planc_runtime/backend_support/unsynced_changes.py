@@ -7,15 +7,30 @@ from __future__ import annotations
 
 import os
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from random import Random
 from typing import Any, NamedTuple
 
-from planc_runtime.backend_support.torn_writes import DirtyFile, Tear, tear
+from planc_runtime.backend_support.fault_effect_reports import power_cut_effect
+from planc_runtime.backend_support.installed_code import describe_spared
+from planc_runtime.backend_support.torn_writes import SECTOR, DirtyFile, Tear, tear
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
 from planc_vocabulary.rolled_back import FileChange, RolledBack, describe_changes, matches
+
+_NOT_SPLIT = f"no file had unsynced data in more than one sector of {SECTOR} bytes"
+_NOT_GROWN = "no file had grown since its last sync"
+_SHORTFALLS = {
+    DiskOutcome.TORN_WRITE: f"the power cut tore no write, because {_NOT_SPLIT}",
+    DiskOutcome.NO_DATA: "the power cut lost no data, because no file had unsynced data",
+    DiskOutcome.ZEROS: f"the power cut left no zeros, because {_NOT_GROWN}",
+    DiskOutcome.ZEROED_TAIL: f"the power cut left no zeroed tail, because {_NOT_GROWN}",
+    DiskOutcome.REORDERED_WRITES: f"the power cut reordered no writes, because {_NOT_SPLIT}",
+    DiskOutcome.NO_NAMES: "the power cut lost no names, because no name was unsynced",
+    DiskOutcome.RANDOM: "the random state of the power cut lost no unsynced change",
+}
 
 
 class Name(NamedTuple):
@@ -38,6 +53,22 @@ class Unsynced:
     torn: Mapping[Hashable, Tear] = field(default_factory=dict)
     """The files that lose only a part of their writes. They are not in `written`."""
     outcome: str = ""
+    spared: Sequence[str] = ()
+    """The paths of installed code, whose changes are kept."""
+
+    def missed(self, chosen: ChosenOutcome | None) -> DiskOutcome | None:
+        """Return the outcome if these losses lack the damage that it is named for."""
+        return None if chosen is None or self._shows(chosen.outcome) else chosen.outcome
+
+    def _shows(self, outcome: DiskOutcome) -> bool:
+        tears = self.torn.values()
+        match outcome:
+            case DiskOutcome.TORN_WRITE | DiskOutcome.REORDERED_WRITES:
+                return any(each.is_split for each in tears)
+            case DiskOutcome.ZEROS | DiskOutcome.ZEROED_TAIL:
+                # The durable bytes of a preallocated file are zeros, too.
+                return any(each.has_zeros or each.is_split for each in tears)
+        return bool(self.names or self.written or tears)
 
     @property
     def targets(self) -> set[Hashable]:
@@ -45,11 +76,8 @@ class Unsynced:
         return {*self.written, *(target for name in self.names for target in _targets(name))}
 
     def limited_to(self, pattern: str, mount: str = "") -> Unsynced:
-        """Return the changes of the paths that match, either as they are or below `mount`."""
-
-        def wanted(path: str) -> bool:
-            return matches(path, pattern) or (bool(mount) and matches(f"{mount}/{path}", pattern))
-
+        """Return the changes of the paths that match."""
+        wanted = partial(is_selected, pattern=pattern, mount=mount)
         groups = (group for group in self._groups() if any(wanted(name.path) for name in group))
         selected = {name for group in groups for name in group}
         moved = {target for name in selected for target in _targets(name)}
@@ -57,6 +85,19 @@ class Unsynced:
             [name for name in self.names if name in selected],
             {key: file for key, file in self.written.items() if key in moved or wanted(file.path)},
         )
+
+    def without(self, is_code: Callable[[str], bool]) -> Unsynced:
+        """Return the changes of data. The names of a rename are judged by where it has led."""
+        kept: set[Name] = set()
+        for group in self._groups():
+            existing = [name for name in group if name.now is not None]
+            if all(is_code(name.path) for name in existing or group):
+                kept |= group
+        names = [name for name in self.names if name not in kept]
+        at_risk = {target for name in names for target in _targets(name)}
+        written = {k: e for k, e in self.written.items() if k in at_risk or not is_code(e.path)}
+        spared = {file.path for key, file in self.written.items() if key not in written}
+        return Unsynced(names, written, spared=sorted(spared | {name.path for name in kept}))
 
     def partly(self, chosen: ChosenOutcome) -> Unsynced:
         """Return the changes that a partial outcome loses."""
@@ -66,6 +107,7 @@ class Unsynced:
             {key: self.written[key] for key, each in tears.items() if each is None},
             {key: each for key, each in tears.items() if each is not None and each.lost_bytes},
             str(chosen),
+            self.spared,
         )
 
     def _lost_names(self, chosen: ChosenOutcome) -> Sequence[Name]:
@@ -140,6 +182,11 @@ class Unsynced:
         ]
 
 
+def is_selected(path: str, pattern: str, mount: str = "") -> bool:
+    """Return whether a path matches, either as it is or below `mount`."""
+    return matches(path, pattern) or (bool(mount) and matches(f"{mount}/{path}", pattern))
+
+
 def _with_extent(change: RolledBack, file: DirtyFile | None) -> RolledBack:
     if file is None:
         return change
@@ -151,16 +198,34 @@ def _targets(name: Name) -> list[Hashable]:
     return [target for target in (name.durable, name.now, name.successor) if target is not None]
 
 
-def with_changes(
-    evidence: Evidence, node: str, changes: Sequence[RolledBack], *, matched: bool
-) -> Evidence:
-    """Add what a power cut rolled back to its evidence.
+class Loss(NamedTuple):
+    """The result of a power cut."""
 
-    `matched` is False if its pattern matches no file. A misspelled pattern must not yield a pass.
-    """
-    if not matched:
+    files: int
+    bytes: int
+    """The number of bytes that were written and not synced."""
+    names: int
+    seen: int
+    """The number of changes and syncs that were observed since the host started."""
+    unseen: Sequence[str] = ()
+    """Untracked writes, which make the result uncertain."""
+    changes: Sequence[RolledBack] = ()
+    matched: bool = True
+    """False if the power cut was limited to a pattern that matches no file."""
+    spared: Sequence[str] = ()
+    missed: DiskOutcome | None = None
+    """The partial outcome, if the unsynced changes could not show it."""
+
+
+def with_changes(evidence: Evidence, node: str, loss: Loss) -> Evidence:
+    """Add what a power cut rolled back, spared and could not do to its evidence."""
+    shortfall = _SHORTFALLS[loss.missed] if loss.missed else ""
+    evidence = replace(evidence, effect=power_cut_effect(node, loss.seen, shortfall))
+    if not loss.matched:
+        # A misspelled pattern must not yield a pass.
         proof = f"no file of {node} matches the pattern, so nothing could be lost"
         return replace(evidence, hold=InjectionStatus.INDETERMINATE, proof=proof)
-    listed = f"; it rolled back {describe_changes(changes)}" if changes else ""
-    rolled_back = tuple(replace(each, node=node) for each in changes)
-    return replace(evidence, proof=evidence.proof + listed, rolled_back=rolled_back)
+    listed = f"; it rolled back {describe_changes(loss.changes)}" if loss.changes else ""
+    rolled_back = tuple(replace(each, node=node) for each in loss.changes)
+    spared = describe_spared(loss.spared)
+    return replace(evidence, proof=evidence.proof + listed, rolled_back=rolled_back, spared=spared)

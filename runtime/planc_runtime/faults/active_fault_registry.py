@@ -195,6 +195,7 @@ class ActiveFaults:
         _update_evidence(injected)
         if (effect := sum_effects(effects)) is not None:
             injected.record.met, injected.record.effect = effect.count, effect.summary
+            injected.record.shortfall = effect.shortfall
         if injected.record.hold is InjectionStatus.INSTALLED and set(statuses) == {
             InjectionStatus.INDETERMINATE
         }:
@@ -379,6 +380,7 @@ def _update_evidence(injected: ActiveFault) -> None:
     injected.record.hold = weakest([evidence.hold for evidence in found])
     injected.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
     injected.record.rolled_back = [each for evidence in found for each in evidence.rolled_back]
+    injected.record.spared = list(dict.fromkeys(e for evidence in found for e in evidence.spared))
 
 
 def weakest(statuses: Collection[InjectionStatus]) -> InjectionStatus:

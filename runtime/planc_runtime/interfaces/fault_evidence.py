@@ -30,6 +30,8 @@ class Effect:
     """The counts by kind of event: {"packets cut off": 31}."""
     unmet: str
     """The message for a fault without any effect: what was missing, and how to fix that."""
+    shortfall: str = ""
+    """What the statement asks for and the fault did not do, such as tearing a write."""
 
     @property
     def count(self) -> int:
@@ -38,7 +40,7 @@ class Effect:
     @property
     def summary(self) -> str:
         met = ", ".join(f"{what}: {count:,}" for what, count in self.met.items() if count)
-        return met or self.unmet
+        return "; ".join(filter(None, (met, self.shortfall))) if met else self.unmet
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +53,8 @@ class Evidence:
     """Set when the fault is healed. None if the effect cannot be observed."""
     rolled_back: tuple[RolledBack, ...] = ()
     """The changes that a power cut undid."""
+    spared: tuple[str, ...] = ()
+    """The installed code and the caches that a disk fault left intact."""
 
 
 def installed(proof: str, **data: Any) -> Evidence:
@@ -87,4 +91,5 @@ def sum_effects(effects: Sequence[Effect | None]) -> Effect | None:
         total.update(effect.met)
     if not known or (len(known) < len(effects) and not total.total()):
         return None
-    return Effect(dict(total), known[0].unmet)
+    shortfall = known[0].shortfall if all(each and each.shortfall for each in effects) else ""
+    return Effect(dict(total), known[0].unmet, shortfall)

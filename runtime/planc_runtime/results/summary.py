@@ -17,6 +17,7 @@ from pydantic import Field
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.fault_caveats import shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
@@ -116,6 +117,10 @@ class FaultSummary(Record):
     """The effect, or the reason why there was none: "packets cut off: 31"."""
     rolled_back: list[RolledBack] = Field(default_factory=list)
     """The changes that a power cut undid, by node and path."""
+    shortfall: str = ""
+    """What the statement asks for and the fault did not do, such as tearing a write."""
+    spared: list[str] = Field(default_factory=list)
+    """The installed code and the caches that a disk fault left intact."""
 
     def describe_rollback(self) -> list[str]:
         """Return one sentence for each node on which a power cut undid changes."""
@@ -282,10 +287,14 @@ class ScenarioSummary(Record):
         """What a reader must know besides the verdict and its reason."""
         is_unsaid = self.known_bug and self.known_bug not in self.because
         killed = ", ".join(self.killed_nodes)
+        # The faults of the other run are not stored.
+        run = f" (in the {self.run} run)" if self.other_run else ""
         return [
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug: {self.known_bug}"] if is_unsaid else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
+            *(text + run for text in shortfalls(self.faults)),
+            *spared_code(self.faults),
         ]
 
     @property

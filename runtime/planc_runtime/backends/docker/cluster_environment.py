@@ -8,12 +8,12 @@ import asyncio
 import contextlib
 import contextvars
 import itertools
+import time
 from collections.abc import Mapping, Sequence
 from random import Random
 from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
-from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
@@ -317,12 +317,15 @@ class DockerWorld(WatchedWorld):
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
         return await self._faults.set_resources(self._nodes[node], rule)
 
+    async def prepare_ready_nodes(self, nodes: Sequence[str]) -> None:
+        """See `PreparesReadyNodes`. A node has installed its code by now."""
+        self._faults.ready |= dict.fromkeys(nodes, time.time())
+
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
         return await self._faults.flip_bits(self._nodes[node], glob, count)
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
-        changes = await asyncio.to_thread(self._nodes[node].files.damage, glob, damage, draw)
-        return damage_evidence(node, glob, changes)
+        return await self._faults.damage_files(self._nodes[node], glob, damage, draw)
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}

@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from planc_runtime.backend_support import fault_effect_reports
+from planc_runtime.backend_support.file_damage import damage_evidence, with_spared
+from planc_runtime.backend_support.installed_code import NOT_READY
 from planc_runtime.backends.docker.node import PERIOD, DockerNode
+from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_runtime.linux.host_faults import readback_evidence
@@ -30,6 +37,8 @@ class DockerHostFaults:
     def __init__(self, send: SendState, seed: int) -> None:
         self._send = send
         self._flips = BitFlipper(seed)
+        self.ready: defaultdict[str, float] = defaultdict(lambda: NOT_READY)
+        """The time of day at which each node was first ready."""
 
     async def set_clock(self, node: DockerNode, rule: ClockRule) -> HostFaultHandle:
         async def send() -> Evidence:
@@ -83,7 +92,7 @@ class DockerHostFaults:
         mounts = {folder.resolve(): point for point, folder in node.volumes().items()}
         mounts.pop(node.placement.data.resolve(), None)
         loss = await node.files.access.in_thread(
-            roll_back_all, stores, in_use, pattern, mounts, chosen
+            roll_back_all, stores, in_use, pattern, mounts, chosen, self.ready[name]
         )
         evidence = readback_evidence.power_cut(name, loss)
         if loss is not None and not loss.seen:
@@ -128,7 +137,17 @@ class DockerHostFaults:
         return await inject(host_rules.resources, rule, begin, end)
 
     async def flip_bits(self, node: DockerNode, pattern: str, count: int) -> Evidence:
-        return self._flips.flip(node.placement, pattern, count, node.files.flip)
+        spared = await node.files.matching_code(pattern, self.ready[node.placement.name])
+        flip = partial(node.files.flip, spared=spared)
+        return with_spared(self._flips.flip(node.placement, pattern, count, flip), spared)
+
+    async def damage_files(
+        self, node: DockerNode, pattern: str, damage: Damage, draw: Random
+    ) -> Evidence:
+        name = node.placement.name
+        spared = await node.files.matching_code(pattern, self.ready[name])
+        changes = await asyncio.to_thread(node.files.damage, pattern, damage, draw, spared)
+        return with_spared(damage_evidence(name, pattern, changes), spared)
 
     async def _send_state(self, node: DockerNode, state: State) -> State | None:
         """Send a state to the netns server. Return None if the node has no running process."""

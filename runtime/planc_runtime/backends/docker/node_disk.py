@@ -12,7 +12,7 @@ import os
 import pickle
 import shutil
 import socket
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -138,11 +138,23 @@ class NodeDisk:
     def upload(self, source: Path) -> None:
         self.access(_upload, self._data, source.absolute(), self._volumes())
 
-    def flip(self, pattern: str, count: int, draw: Random) -> list[bit_flips.Flip]:
-        return self.access(bit_flips.flip, self._data, pattern, count, draw, self._volumes())
+    async def matching_code(self, pattern: str, ready: float) -> frozenset[str]:
+        find = file_damage.matching_code
+        return await self.access.in_thread(find, self._data, pattern, ready, self._volumes())
 
-    def damage(self, pattern: str, damage: Damage, draw: Random) -> list[SizeChange]:
-        changes, state = self.access(_damage, self._data, pattern, damage, draw, self._volumes())
+    def flip(
+        self, pattern: str, count: int, draw: Random, spared: Collection[str] = ()
+    ) -> list[bit_flips.Flip]:
+        return self.access(
+            bit_flips.flip, self._data, pattern, count, draw, self._volumes(), spared
+        )
+
+    def damage(
+        self, pattern: str, damage: Damage, draw: Random, spared: Collection[str] = ()
+    ) -> list[SizeChange]:
+        changes, state = self.access(
+            _damage, self._data, pattern, damage, draw, self._volumes(), spared
+        )
         draw.setstate(state)
         return changes
 
@@ -170,9 +182,14 @@ def _glob(data: LocalFiles, root: Path, pattern: str, volumes: Volumes) -> list[
 
 
 def _damage(
-    data: Path, pattern: str, damage: Damage, draw: Random, volumes: Volumes
+    data: Path,
+    pattern: str,
+    damage: Damage,
+    draw: Random,
+    volumes: Volumes,
+    spared: Collection[str],
 ) -> tuple[list[SizeChange], Any]:
-    return file_damage.damage(data, pattern, damage, draw, volumes), draw.getstate()
+    return file_damage.damage(data, pattern, damage, draw, volumes, spared), draw.getstate()
 
 
 def _download(data: Path, target: Path, volumes: Volumes) -> None:

@@ -15,8 +15,6 @@ from random import Random
 from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
-from planc_runtime.backend_support.file_damage import damage as damaged
-from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
@@ -212,14 +210,15 @@ class LocalWorld(WatchedWorld):
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
         return await self._host_faults.set_resources(self._nodes[node], rule)
 
+    async def prepare_ready_nodes(self, nodes: Sequence[str]) -> None:
+        """See `PreparesReadyNodes`. A node has installed its code by now."""
+        self._host_faults.ready |= dict.fromkeys(nodes, time.time())
+
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
         return await self._host_faults.flip_bits(self._nodes[node], glob, count)
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
-        data = self._nodes[node].placement.data
-        return damage_evidence(
-            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
-        )
+        return await self._host_faults.damage_files(self._nodes[node], glob, damage, draw)
 
     async def lose_unsynced(self, node: str) -> Evidence:
         return await self.lose_unsynced_in(node, None)

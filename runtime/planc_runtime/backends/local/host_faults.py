@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Hashable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
+from random import Random
 from typing import TYPE_CHECKING, TypeAlias
 
-from planc_runtime.backend_support import fault_effect_reports
+from planc_runtime.backend_support import fault_effect_reports, file_damage
+from planc_runtime.backend_support.installed_code import NOT_READY
+from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_runtime.linux.host_faults import readback_evidence
-from planc_runtime.linux.host_faults.bit_flips import BitFlipper
+from planc_runtime.linux.host_faults.bit_flips import BitFlipper, flip
 from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 from planc_runtime.linux.host_faults.fault_handle import HostFaultHandle, inactive_handle, inject
 from planc_runtime.linux.host_faults.fault_rule_merging import State
@@ -33,6 +37,8 @@ class LocalHostFaults:
     def __init__(self, control: SupervisorClient, seed: int) -> None:
         self._control = control
         self._flips = BitFlipper(seed)
+        self.ready: defaultdict[str, float] = defaultdict(lambda: NOT_READY)
+        """The time of day at which each node was first ready."""
 
     async def set_clock(self, node: LocalNode, rule: ClockRule) -> HostFaultHandle:
         rules = node.host_rules.clocks
@@ -104,11 +110,29 @@ class LocalHostFaults:
             return skipped(
                 f"{name} is running; only a node that is down can lose its unsynced writes"
             )
-        loss = await asyncio.to_thread(roll_back, node.placement.data, store, pattern, "", chosen)
+        data, ready = node.placement.data, self.ready[name]
+        loss = await asyncio.to_thread(roll_back, data, store, pattern, "", chosen, ready)
         return readback_evidence.power_cut(name, loss)
 
     async def flip_bits(self, node: LocalNode, pattern: str, count: int) -> Evidence:
-        return self._flips.flip(node.placement, pattern, count)
+        spared = await self._matching_code(node, pattern)
+        flip_files = partial(flip, node.placement.data, spared=spared)
+        evidence = self._flips.flip(node.placement, pattern, count, flip_files)
+        return file_damage.with_spared(evidence, spared)
+
+    async def damage_files(
+        self, node: LocalNode, pattern: str, damage: Damage, draw: Random
+    ) -> Evidence:
+        place, spared = node.placement, await self._matching_code(node, pattern)
+        changes = await asyncio.to_thread(
+            file_damage.damage, place.data, pattern, damage, draw, spared=spared
+        )
+        evidence = file_damage.damage_evidence(place.name, pattern, changes)
+        return file_damage.with_spared(evidence, spared)
+
+    async def _matching_code(self, node: LocalNode, pattern: str) -> frozenset[str]:
+        data, ready = node.placement.data, self.ready[node.placement.name]
+        return await asyncio.to_thread(file_damage.matching_code, data, pattern, ready)
 
     async def _send_state(self, node: LocalNode, state: State) -> Response:
         """Send a state to the node supervisor, and return the incarnation and its response.

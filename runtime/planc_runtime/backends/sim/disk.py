@@ -23,13 +23,12 @@ import stat
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO, NoReturn
 
 from planc_runtime.backend_support.disk_errors import DiskErrors, error_state
 from planc_runtime.backend_support.file_damage import SizeChange, open_writable
-from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
+from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced
 from planc_runtime.backends.sim.directory_durability_model import (
     Entries,
     Entry,
@@ -56,19 +55,7 @@ from planc_runtime.backends.sim.real_filesystem import (
 )
 from planc_runtime.interfaces.fault_rules import DiskRule
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-from planc_vocabulary.rolled_back import RolledBack, matches
-
-
-@dataclass(frozen=True)
-class Loss:
-    files: int
-    bytes: int
-    names: int
-    seen: int = 0
-    """Number of changed files and names, plus all syncs since the simulation began."""
-    changes: Sequence[RolledBack] = ()
-    matched: bool = True
-    """False if the power cut was limited to a pattern that matches no file."""
+from planc_vocabulary.rolled_back import matches
 
 
 class Disk:
@@ -370,7 +357,15 @@ class Disk:
         self._take_stamps()
         self._adopt_external()
         seen = self.counts["syncs"] + len(losses) + names + kept
-        return Loss(sum(map(bool, losses)), sum(losses), names, seen, unsynced.changes(), matched)
+        return Loss(
+            sum(map(bool, losses)),
+            sum(losses),
+            names,
+            seen,
+            changes=unsynced.changes(),
+            matched=matched,
+            missed=unsynced.missed(chosen),
+        )
 
     def _unsynced(self) -> Unsynced:
         paths = locate(self._inodes, self.root)

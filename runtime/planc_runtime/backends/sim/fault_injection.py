@@ -211,8 +211,7 @@ class FaultMixin:
             names=lost.names,
         )
         cut = _qualify_evidence(target.host.disk, cut)
-        cut = with_changes(cut, node, lost.changes, matched=lost.matched)
-        return replace(cut, effect=fault_effect_reports.power_cut_effect(node, lost.seen))
+        return with_changes(cut, node, lost)
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
         disk = self._known(node).host.disk

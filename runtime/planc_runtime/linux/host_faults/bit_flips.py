@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -60,7 +60,12 @@ class BitFlipper:
 
 
 def flip(
-    data: Path, pattern: str, count: int, draw: random.Random, volumes: Volumes | None = None
+    data: Path,
+    pattern: str,
+    count: int,
+    draw: random.Random,
+    volumes: Volumes | None = None,
+    spared: Collection[str] = (),
 ) -> list[Flip]:
     """Flip `count` distinct bits in the files of `data` whose relative path matches.
 
@@ -68,7 +73,7 @@ def flip(
     """
     flipped: dict[Flip, None] = {}
     for _ in range(_MAX_ATTEMPTS):
-        sizes = matching_files(data, pattern, volumes)
+        sizes = {k: v for k, v in matching_files(data, pattern, volumes).items() if k not in spared}
         total = sum(sizes.values()) * 8
         if (wanted := min(count, total) - len(flipped)) <= 0:
             break

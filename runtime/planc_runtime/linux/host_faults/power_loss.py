@@ -8,29 +8,14 @@ import shutil
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
 
 from planc_runtime.backend_support.file_damage import open_writable
+from planc_runtime.backend_support.installed_code import NOT_READY, InstalledCode
 from planc_runtime.backend_support.torn_writes import DirtyFile, changed_sectors
-from planc_runtime.backend_support.unsynced_changes import Name, Unsynced
+from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced, is_selected
 from planc_runtime.linux.host_faults.directory_undo_log import Entry, Identity, UnsyncedNames
 from planc_runtime.linux.host_faults.write_journal import Journal, files_below, journal_path
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-from planc_vocabulary.rolled_back import RolledBack, matches
-
-
-class Loss(NamedTuple):
-    files: int
-    bytes: int
-    """The number of bytes that were written and not synced."""
-    names: int
-    seen: int
-    """The number of changes and syncs that were intercepted since the host started."""
-    unseen: list[str]
-    """Untracked writes, which make the result uncertain."""
-    changes: Sequence[RolledBack] = ()
-    matched: bool = True
-    """False if the power cut was limited to a pattern that matches no file."""
 
 
 def roll_back(
@@ -39,10 +24,12 @@ def roll_back(
     pattern: str | None = None,
     mount: str = "",
     chosen: ChosenOutcome | None = None,
+    ready: float = NOT_READY,
 ) -> Loss | None:
     """Roll back unsynced changes and reset the journal. Return None if there is no journal.
 
     `pattern` selects the files that lose their changes. `mount` is the mount point of a volume.
+    `ready` is the time at which the node was first ready; see `InstalledCode`.
     """
     if not journal_path(store).exists():
         return None
@@ -54,9 +41,12 @@ def roll_back(
     if pattern is not None:
         unsynced = unsynced.limited_to(pattern, mount)
         matched = bool(unsynced.names) or _has_match(data, pattern, mount)
+    code = InstalledCode(data, ready, mount)
+    if not _aims_at(code, data, pattern, mount):
+        unsynced = unsynced.without(code.holds)
     if chosen is not None:
         unsynced = unsynced.partly(chosen)
-    if pattern is not None or chosen is not None:
+    if pattern is not None or chosen is not None or unsynced.spared:
         _keep_all_but(journal, unsynced)
     files, lost = _count(journal)
     files += len(unsynced.torn)
@@ -71,7 +61,9 @@ def roll_back(
     fresh = Journal.open(str(data), str(store))
     fresh.seen = journal.seen
     fresh.save()
-    return Loss(files, lost, names, journal.seen, journal.unseen, unsynced.changes(mount), matched)
+    spared = [os.path.join(mount, path) for path in unsynced.spared]
+    changes, missed = unsynced.changes(mount), unsynced.missed(chosen)
+    return Loss(files, lost, names, journal.seen, journal.unseen, changes, matched, spared, missed)
 
 
 def roll_back_all(
@@ -80,17 +72,20 @@ def roll_back_all(
     pattern: str | None = None,
     mounts: Mapping[Path, str] | None = None,
     chosen: ChosenOutcome | None = None,
+    ready: float = NOT_READY,
 ) -> Loss | None:
     """Roll back several directories, each with its store. Return None if a journal is missing.
 
     A directory that overlaps one of `in_use` stays as it is, and its unsynced changes are reported
     as untracked. `mounts` has the mount points of the directories that are volumes.
     """
-    total = Loss(0, 0, 0, 0, [], matched=pattern is None)
+    total = Loss(0, 0, 0, 0, [], matched=pattern is None, missed=chosen.outcome if chosen else None)
     for data, store in stores.items():
         shared = any(data.is_relative_to(other) or other.is_relative_to(data) for other in in_use)
         mount = (mounts or {}).get(data, "")
-        loss = _leave(data, store) if shared else roll_back(data, store, pattern, mount, chosen)
+        loss = (
+            _leave(data, store) if shared else roll_back(data, store, pattern, mount, chosen, ready)
+        )
         if loss is None:
             return None
         total = Loss(
@@ -101,6 +96,8 @@ def roll_back_all(
             list(dict.fromkeys([*total.unseen, *loss.unseen])),
             [*total.changes, *loss.changes],
             total.matched or loss.matched,
+            [*total.spared, *loss.spared],
+            total.missed if shared or loss.missed else None,
         )
     return total if stores else None
 
@@ -135,9 +132,17 @@ def _written(journal: Journal) -> dict[Hashable, DirtyFile]:
     return found
 
 
+def _aims_at(code: InstalledCode, data: Path, pattern: str | None, mount: str) -> bool:
+    """Return whether a plan asks for the loss of code, with a pattern that selects nothing else."""
+    if pattern is None or pattern == "*":
+        return False
+    paths = (os.path.relpath(path, data) for path in files_below(data))
+    return all(code.holds(path) for path in paths if is_selected(path, pattern, mount))
+
+
 def _has_match(data: Path, pattern: str, mount: str) -> bool:
     paths = (path.relative_to(data).as_posix() for path in data.rglob("*"))
-    return any(matches(path, pattern) or matches(f"{mount}/{path}", pattern) for path in paths)
+    return any(is_selected(path, pattern, mount) for path in paths)
 
 
 def _keep_all_but(journal: Journal, lost: Unsynced) -> None:

@@ -8,7 +8,7 @@ from collections import Counter
 from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports
-from planc_runtime.backend_support.unsynced_changes import with_changes
+from planc_runtime.backend_support.unsynced_changes import Loss, with_changes
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -19,7 +19,6 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
 from planc_runtime.linux.host_faults.fault_rule_merging import State
-from planc_runtime.linux.host_faults.power_loss import Loss
 
 _FULL = "refused with ENOSPC if they need space"
 _LATER = "is not running; the fault applies from the first instruction of its next process"
@@ -86,7 +85,7 @@ def power_cut(name: str, loss: Loss | None) -> Evidence:
         cut = indeterminate(f"{text}; unseen: {', '.join(loss.unseen)}", **data)
     else:
         cut = installed(text, **data) if loss.seen else indeterminate(text, **data)
-    return with_changes(cut, name, loss.changes, matched=loss.matched)
+    return with_changes(cut, name, loss)
 
 
 def limit_applied(name: str, state: State, reply: State | None) -> Evidence:

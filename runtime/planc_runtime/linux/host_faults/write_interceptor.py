@@ -156,7 +156,8 @@ class WriteInterceptor:
     def _write_part(self, call: Call, is_held: bool) -> int:
         caller, name = Caller(call.thread, self._container), self._names.get(call.number, "")
         path = caller.target(call.arguments[0]) if name in _DIVISIBLE else ""
-        if not path.startswith(self._prefixes):
+        # Some releases of Python take a short write of their bytecode cache for a whole one.
+        if not path.startswith(self._prefixes) or "/__pycache__/" in path:
             return 0
         now = caller.stat(call.arguments[0])
         write = _EXTENTS[name](caller, call.arguments, now.st_size)
