@@ -79,6 +79,11 @@ class SimWorld(FaultMixin, WatchedWorld):
     def messages(self) -> Iterator[Mapping[str, Any]]:
         return self.network.messages.rows()
 
+    def calls(self) -> list[tuple[str, str]]:
+        """See `ObservesCalls`."""
+        # Sorted, because the order of a set of strings differs between runs.
+        return sorted(pair for pair in self.network.calls if pair[0] != pair[1])
+
     def count_connection(self, subscriber: int) -> None:
         self.loop.budget.deliveries.connect(subscriber)
 

@@ -31,6 +31,8 @@ class Network:
         self.seed_names: dict[str, str] = {}
         """What stands for a host in the seeds of its links, if its name must not matter."""
         self._links: dict[tuple[str, str], Link] = {}
+        self.calls: set[tuple[str, str]] = set()
+        """The pairs of hosts of which the first has sent a SYN or a datagram to the second."""
         self.messages = MessageLog()
         self.reply_cutters: list[Callable[[StreamTransport], None]] = []
         """The active faults that may divert an end which is about to send data."""

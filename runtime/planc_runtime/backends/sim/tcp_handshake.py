@@ -45,6 +45,8 @@ class Handshake:
         self._target = loop.network.at(address, process.host)
 
     def begin(self) -> None:
+        if self._target is not None:
+            self.loop.network.calls.add((self.process.host.name, self._target.name))
         self._send_syn(self.process.now())
 
     def _send_syn(self, now: float) -> None:

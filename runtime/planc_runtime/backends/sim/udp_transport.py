@@ -113,6 +113,7 @@ class DatagramTransport(asyncio.DatagramTransport):
         if target is None:
             return
         cannot_see(self.process, Unseen.DATAGRAMS, address)
+        self.network.calls.add((host.name, target.name))
         link = self.network.link(host.name, target.name).lane(self.port, port)
         now = self.process.now()
         copies = link.datagrams(now, data)
