@@ -137,6 +137,7 @@ class Lifecycle:
         seconds = TIMEOUT if limit is None else number(limit, self.context.scope())
         self.time_limit.seconds = seconds * self.config.options.stretch
         await self.mocks.open()
+        self.monitors.watch_host()
         await self.interpreter.launch(parameters)
         self.monitors.start(self.topology.nodes())
 
@@ -158,7 +159,7 @@ class Lifecycle:
                 raise
             timeout_error: PlancError = OutOfTime(self.time_limit.seconds)
             if delay := self.overload.explain_delay(began):
-                timeout_error = Overloaded(f"inconclusive: {timeout_error.message}, {delay}")
+                timeout_error = Overloaded(f"inconclusive: {timeout_error.message}, but {delay}")
             raise timeout_error.with_traceback(expired.__traceback__) from expired
         finally:
             self.time_limit.end_body()

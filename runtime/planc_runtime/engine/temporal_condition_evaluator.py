@@ -30,10 +30,11 @@ from planc_runtime.engine.monitor.condition_sampler import (
 )
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.wait_extender import Evidence, Extension, WaitExtender
 from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
@@ -42,6 +43,7 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
+from planc_runtime.results.summary import Reason
 from planc_vocabulary.result_kinds import ResultKind
 
 _SILENCE_GRACE = 2.0
@@ -50,6 +52,8 @@ _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
 _IMMEDIATE_THRESHOLD = 0.0005
 """Waits shorter than this many seconds are reported as immediate."""
+EXTENDED_BY = "extended_by"
+"""The key in a verdict's data for the seconds that a busy host has added to its bound."""
 
 
 class WaitTimedOut(RequestFailed):
@@ -64,7 +68,7 @@ class Conditions:
     context: EvalContext
     recorder: Recorder
     observations: Observations
-    overload: OverloadMonitor
+    extender: WaitExtender
     observer: Observer
     fanout: Fanout
     controls: Controller
@@ -141,6 +145,7 @@ class Conditions:
             min(deciding.values(), key=lambda each: not wanted and not each.holds),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
             quotes=[quote for each in deciding.values() for quote in each.quotes],
+            calls=[call for each in deciding.values() for call in each.calls],
             doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
             unknowns=[
                 f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns
@@ -175,25 +180,61 @@ class Conditions:
             return require_seen_roles(
                 passed, condition, last.roles, self.context, self.observations
             )
+        extension, last = await self._extend(condition, within, began, last)
         if last.unseen:
             return unseen(last, wanted)
-        measured = f"not true after {within:g} s" + (
+        measured = f"not true after {within:g} s{_sequel(extension)}" + (
             f": {last.condition_error}" if last.condition_error else ""
         )
-        if delay := self.overload.explain_delay(began):
-            measured = f"inconclusive: {measured}, {delay}"
-            return Verdict(
-                Result.INCONCLUSIVE,
-                measured,
-                wanted,
-                evidence(last),
-                kind=ResultKind.OVERLOAD,
-                examples=last.examples,
-            )
         kind = ResultKind.CHECK if last.condition_error else ResultKind.MISSED_DEADLINE
-        return Verdict(
+        failed = Verdict(
             Result.FAILED, measured, wanted, evidence(last), kind=kind, examples=last.examples
         )
+        if extension is None:
+            return failed
+        if extension.evidence is Evidence.WRONG:
+            return replace(failed, data={EXTENDED_BY: extension.elapsed - within})
+        # The bound is a promise, so a condition that held only later does not pass.
+        measured = f"inconclusive: {measured}, but {extension.cause}"
+        return replace(
+            failed, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
+        )
+
+    async def wait_until(self, condition: Any, within: float) -> None:
+        """Wait until a condition holds. Raises WaitTimedOut, or Inconclusive."""
+        began = self.context.now()
+        after, last = await self.becomes_true(condition, within, began)
+        if after is not None:
+            return
+        extension, last = await self._extend(condition, within, began, last)
+        if extension is None or extension.evidence is not Evidence.HOLDS:
+            raise not_in_time(last, within, extension)
+        self.extender.mention(f"`wait until {describe(condition)}`", within, extension)
+
+    async def _extend(
+        self, condition: Any, within: float, since: float, last: Sample
+    ) -> tuple[Extension | None, Sample]:
+        """Go on waiting if the host was busy. Return the result and the last sample."""
+
+        async def attempt() -> Evidence:
+            nonlocal last
+            began = self.context.now()
+            if isinstance(condition, CallCondition):
+                last = await self.sample_call(condition, since)
+            else:
+                if last.unknowns:
+                    # Only the duration of a poll shows whether a node is slow or refuses it.
+                    await self.observer.poll_all()
+                last = await sample_condition(condition, self.context, self.observations, since)
+            return _evidence_of(last, self.context.now() - began)
+
+        try:
+            return await self.extender.extend(since, within, attempt, _CALL_RETRY_INTERVAL), last
+        except asyncio.CancelledError:
+            if cause := self.extender.overload.explain_delay(since):
+                text = f"{describe(condition)} was not true after {within:g} s, but {cause}"
+                self.recorder.summary.reasons.append(Reason(kind=ResultKind.OVERLOAD, text=text))
+            raise
 
     async def stays(
         self, condition: Any, seconds: float, cut: Callable[[Verdict], object] | None = None
@@ -220,19 +261,12 @@ class Conditions:
             raise
         return monitor.verdict(wanted)
 
-    def not_in_time(self, last: Sample, seconds: float, since: float) -> PlancError:
-        """Return a failure with the last observed values, or the reason why the wait is
-        inconclusive.
-        """
-        seen = "; ".join(evidence(last))
-        if last.unseen:
-            return Inconclusive(
-                f"the condition could not be evaluated within {seconds:g} s: {seen}"
-            )
-        measured = f"the condition did not become true within {seconds:g} s"
-        if delay := self.overload.explain_delay(since):
-            return Overloaded(f"inconclusive: {measured}, {delay}: {seen}")
-        return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
+    def load_expired(self, last: Sample, seconds: float, since: float) -> PlancError:
+        """Return the error of a `run ... until`, whose wait cannot be extended without its load."""
+        cause = self.extender.overload.explain_delay(since)
+        return not_in_time(
+            last, seconds, Extension(Evidence.SLOW, seconds, cause) if cause else None
+        )
 
     def monitor(
         self, condition: Any, wanted: bool, location: SourceLocation | None
@@ -253,6 +287,37 @@ class Conditions:
             self.controls,
             location,
         )
+
+
+def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> PlancError:
+    """Return a failure with the last observed values, or the reason why a wait is inconclusive."""
+    seen = "; ".join(evidence(last))
+    if last.unseen:
+        return Inconclusive(f"the condition could not be evaluated within {seconds:g} s: {seen}")
+    measured = f"the condition did not become true within {seconds:g} s{_sequel(extension)}"
+    if extension is not None and extension.evidence is Evidence.SLOW:
+        return Overloaded(f"inconclusive: {measured}, but {extension.cause}: {seen}")
+    return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
+
+
+def _evidence_of(sample: Sample, seconds: float) -> Evidence:
+    """Return what a sample shows that took some seconds."""
+    if sample.holds:
+        return Evidence.HOLDS
+    if any(call.late for call in sample.calls):
+        return Evidence.SLOW
+    # A successful response with wrong data is wrong however long it took.
+    has_data = bool(sample.calls) and all(call.ok for call in sample.calls)
+    return Evidence.WRONG if has_data or seconds < PROMPT else Evidence.SLOW
+
+
+def _sequel(extension: Extension | None) -> str:
+    """Describe what was observed after the bound."""
+    if extension is None or extension.evidence is Evidence.SLOW:
+        return ""
+    if extension.evidence is Evidence.HOLDS:
+        return f" (only after {extension.elapsed:.1f} s)"
+    return f" (nor after {extension.elapsed:.1f} s, which allows for the busy host)"
 
 
 def unseen(last: Sample, wanted: str) -> Verdict:

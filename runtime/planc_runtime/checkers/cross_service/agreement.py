@@ -126,6 +126,13 @@ class Comparison:
         if self.state != "differs" and not self.is_intermittent:
             self.state, self.rows = "agreed", rows
 
+    def remaining(self, first: Values, second: Values) -> list[Difference]:
+        """Return the differences of a violation that a later read still shows."""
+        later = Comparison(0.0, 0.0, self.columns, self._is_shared)
+        later._normalizer = self._normalizer
+        later._compare(first, second, 0.0)
+        return [each for key, each in self._differences.items() if key in later._differences]
+
     def failed(self, began: float, error: str) -> None:
         """Record that one of the calls returned no value."""
         self.error = error

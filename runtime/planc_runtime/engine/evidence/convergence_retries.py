@@ -12,6 +12,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
 
 CONVERGENCE = 10.0
@@ -24,16 +25,30 @@ _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
 
 
-async def retries(topology: Topology, seconds: float | None = None) -> AsyncIterator[None]:
-    """Yield after growing pauses, until the time for convergence is over."""
+async def retries(
+    topology: Topology, extender: WaitExtender, seconds: float | None = None
+) -> AsyncIterator[None]:
+    """Yield after growing pauses, until the time for convergence is over.
+
+    A busy host extends that time by what it has taken away.
+    """
     if seconds is None:
         seconds = CONVERGENCE if len(topology.nodes()) > 1 else _SINGLE_NODE
     now, pause = topology.world.now, _FIRST_PAUSE
-    deadline = now() + seconds
+    since = now()
+    deadline = since + seconds
     while now() < deadline - _FIRST_PAUSE / 2:
         await asyncio.sleep(min(pause, deadline - now()))
         pause = min(2 * pause, _LONGEST_PAUSE)
         yield
+    if cause := extender.overload.explain_delay(since):
+        patience = extender.patience(since, seconds)
+        extender.summary.remarks.append(
+            f"the wait of {seconds:g} s for missing data was extended: {cause}"
+        )
+        while not patience.is_over(now()):
+            await asyncio.sleep(pause)
+            yield
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +58,7 @@ class Convergence:
     topology: Topology
     oplog: OperationLog
     final_reads: FinalReads
+    extender: WaitExtender
 
     async def converged(self, check: Callable[[], Verdict]) -> Verdict:
         """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
@@ -50,7 +66,7 @@ class Convergence:
         keys = earlier = self._suspect_keys(verdict)
         if not keys:
             return verdict
-        async for _ in retries(self.topology):
+        async for _ in retries(self.topology, self.extender):
             # A checker may report only the first of many keys that are behind.
             await self.final_reads.read_again(keys if keys & earlier else None)
             verdict = check()

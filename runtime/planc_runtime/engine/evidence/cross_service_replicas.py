@@ -21,7 +21,7 @@ Check = Callable[[Appears | Agrees, SourceReader], Coroutine[Any, Any, Verdict]]
 
 _RETRY_TIME = 0.5
 """Seconds after the main check in which a node that has failed a read may still answer."""
-_DIFFERENCES = (ResultKind.UNSTABLE, ResultKind.FIELDS_NOT_COMPARED)
+_DIFFERENCES = (ResultKind.UNSTABLE, ResultKind.FIELDS_NOT_COMPARED, ResultKind.OVERLOAD)
 _ADVICE = (
     "the client may read any node of the cluster; if only some must have the data, "
     "name them after `on`, or give the client `route leader`"

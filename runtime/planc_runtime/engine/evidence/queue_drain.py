@@ -20,6 +20,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded
@@ -55,6 +56,7 @@ class QueueDrain:
     phases: RunPhases
     client_factory: ClientFactory
     faults: ActiveFaults
+    extender: WaitExtender
 
     async def drain(self) -> None:
         """Dequeue until every queue is empty and no message is missing, within a time limit."""
@@ -67,7 +69,7 @@ class QueueDrain:
         if are_accounted_for(self.oplog.history, self.faults.at_steps()):
             return
         # A message may be delayed, wait for its redelivery, or be on another node.
-        async for _ in retries(self.topology, CONVERGENCE):
+        async for _ in retries(self.topology, self.extender, CONVERGENCE):
             incomplete = [
                 (queue, consumer) for queue, consumer in self._queues() if queue.missing()
             ]

@@ -13,6 +13,7 @@ from dataclasses import replace
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.engine.clients.flow_remainder import can_be_examined
+from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
@@ -40,6 +41,8 @@ _HARMLESS = DECLINED | {
 }
 """The ends of a flow that a healthy service causes, or that another `expect` reports."""
 _NOT_LISTENING = frozenset({ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE})
+ALL_TOO_SLOW = "all_too_slow"
+"""The key in a verdict's data that says that only slowness has stopped the flows."""
 
 
 def flow_checks(workload: Workload) -> Iterator[tuple[str, FlowExpect]]:
@@ -114,6 +117,8 @@ def flow_verdict(
             "if the service may do that, raise the flow's `within` or the client's `timeout`, or "
             "state how often with `expect availability >= ...`"
         )
+        if prompt_errors(list(operations)).isdisjoint(o.index for o in unexplained):
+            data[ALL_TOO_SLOW] = True
         verdict = inconclusive(wanted, measured, **data)
         return replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
     measured = f"true in {plural(completed, f'completed `{name}` flow')}"

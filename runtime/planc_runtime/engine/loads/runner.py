@@ -15,6 +15,7 @@ from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.flow_expectations import (
+    ALL_TOO_SLOW,
     are_judged_later,
     flow_checks,
     flow_verdict,
@@ -117,10 +118,8 @@ class LoadRunner:
                 verdict = flow_verdict(
                     workload, name, check, flows, operations, periods, limits_errors=limited
                 )
-                if verdict.kind is ResultKind.FLOWS_STOPPED and (
-                    delay := self.overload.explain_delay(since)
-                ):
-                    measured = f"{verdict.measured}, {delay}"
+                if verdict.data.get(ALL_TOO_SLOW) and (delay := self.overload.explain_delay(since)):
+                    measured = f"{verdict.measured}, but {delay}"
                     verdict = replace(verdict, measured=measured, kind=ResultKind.OVERLOAD)
                 with self.controls.check(check.location, FlowCheck(workload, name, check)):
                     self.recorder.record_expectation(check.location, verdict.wanted, verdict)

@@ -13,7 +13,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
-from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.call_results import quotes_in
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
@@ -55,6 +55,8 @@ class Sample:
     doubt: str = ""
     """Why a `fails` that holds is no evidence of a rejection. Only expectations heed it."""
     quotes: Sequence[Quote] = ()
+    calls: Sequence[CallOutcome] = ()
+    """The outcomes of the calls that the condition has made."""
 
     @property
     def examples(self) -> list[Exchange]:
@@ -106,7 +108,9 @@ async def sample_condition(
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
     sample = _sample(condition, scope, view, observations)
-    return replace(sample, quotes=quotes) if (quotes := quotes_in(condition, scope)) else sample
+    quotes = quotes_in(condition, scope)
+    calls = [each for each in scope.readings.values() if isinstance(each, CallOutcome)]
+    return replace(sample, quotes=quotes, calls=calls) if quotes or calls else sample
 
 
 def sample_without_requests(

@@ -54,6 +54,9 @@ class Monitors:
             # The next poll would date the output of the start after the first step.
             self._log_timestamps.record_size(node)
         self._gauges.begin()
+
+    def watch_host(self) -> None:
+        """Start to measure how busy the host is, which already extends the first readiness wait."""
         if self._world.real_time:
             # Virtual time stops while planc works, so only real time can be overloaded.
             self._overload.begin(self._world)

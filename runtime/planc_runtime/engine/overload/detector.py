@@ -55,9 +55,9 @@ class OverloadMonitor:
         now = self._clock()
         share = Intervals.union(self.spans).within(since, now).duration / max(now - since, PERIOD)
         if share > OVERLOAD_SHARE:
-            return f"but {self.subject} was overloaded for {share:.0%} of that time"
+            return f"{self.subject} was overloaded for {share:.0%} of that time"
         if self.nodes.slowed(since, now):
-            return f"but {self.nodes.report(since, now)}"
+            return self.nodes.report(since, now)
         return ""
 
     @property

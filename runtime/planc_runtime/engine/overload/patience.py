@@ -7,8 +7,10 @@ from dataclasses import dataclass
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.history.windows import Intervals
 
-_MAX_FACTOR, _MAX_EXTRA = 10, 60.0
+MAX_FACTOR, _MAX_EXTRA = 10, 60.0
 """A host that is always busy must not keep a failure from being reported."""
+PROMPT = 0.9
+"""Seconds within which an error is prompt. A later one may come from a timeout of the service."""
 
 
 def recovery_bound(nodes: int) -> float:
@@ -24,10 +26,15 @@ class Patience:
     overload: OverloadMonitor
     since: float
     seconds: float
+    backlog: float = 0.0
+    """Seconds that the nodes lost earlier, and that they need to catch up."""
+
+    @property
+    def longest_extension(self) -> float:
+        return min((MAX_FACTOR - 1) * self.seconds, _MAX_EXTRA)
 
     def is_over(self, now: float) -> bool:
         """Return whether the nodes and planc have had `seconds` in which they could run."""
         overloaded = Intervals.union(self.overload.spans).within(self.since, now).duration
-        lost = max(overloaded, self.overload.nodes.around(self.since, now))
-        extra = min(lost, (_MAX_FACTOR - 1) * self.seconds, _MAX_EXTRA)
-        return now >= self.since + self.seconds + extra
+        lost = max(overloaded, self.overload.nodes.around(self.since, now)) + self.backlog
+        return now >= self.since + self.seconds + min(lost, self.longest_extension)

@@ -50,16 +50,18 @@ class QuickChecks(Interpreter):
             await asyncio.sleep(min(pause, deadline - now()) if now() < deadline else pause)
             self._waited_until = now()
             pause = min(2 * pause, _LONGEST_PAUSE)
-        verdict = self._at_bound(verdict, since)
+        self._on_last_verdict(verdict, since)
         return self._recorder.record_expectation(
             location, f"expect {describe(expectation)}", verdict
         )
 
     def _is_over(self, since: float, deadline: float) -> bool:
-        return self._context.now() >= deadline
+        """A busy host gets the time that it has lost, so that a violation needs no excuse."""
+        patience = self._cross_service_checks.extender.patience(since, deadline - since)
+        return patience.is_over(self._context.now())
 
-    def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
-        return self._cross_service_checks.unless_overloaded(verdict, since)
+    def _on_last_verdict(self, verdict: Verdict, since: float) -> None:
+        """Observe the verdict of a check that began at a time, before it is recorded."""
 
     def _is_quick_at(self, line: PlanLine) -> bool:
         return line.number < (self._config.options.quick_until or 0)

@@ -6,14 +6,12 @@ long that took.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
-from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.points.quick_checks import QuickChecks
 from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.errors import Inconclusive
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.verdict import Result
 from planc_runtime.plan.actions import Action, Heal
 from planc_runtime.plan.location import caller_location
 from planc_vocabulary.result_kinds import ResultKind
@@ -46,14 +44,3 @@ class RoundChecks(QuickChecks):
         self._recorder.emit(
             "round", checks=len(results), recovery=self._recovery.seconds_taken(self._waited_until)
         )
-
-    def _is_over(self, since: float, deadline: float) -> bool:
-        """A busy host gets the time that it has lost, so that a violation needs no excuse."""
-        return Patience(self._recovery.overload, since, deadline - since).is_over(
-            self._context.now()
-        )
-
-    def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
-        if verdict.data.get("suspected"):
-            return replace(verdict, result=Result.FAILED, kind=ResultKind.CHECK)
-        return verdict

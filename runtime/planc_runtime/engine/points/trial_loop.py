@@ -252,12 +252,14 @@ class TrialLoop(Explorer):
         self._state.was_hasty = True
         self._state.write(self._path)
 
-    def _at_bound(self, verdict: Verdict, since: float) -> Verdict:
+    def _is_over(self, since: float, deadline: float) -> bool:
         """A suspected violation ends the cluster too. The hunt repeats its trial anyway."""
-        if not verdict.data.get("suspected"):
-            return verdict
-        self._note_haste()
-        return replace(verdict, result=Result.FAILED)
+        return self._context.now() >= deadline
+
+    def _on_last_verdict(self, verdict: Verdict, since: float) -> None:
+        overload = self._cross_service_checks.extender.overload
+        if verdict.result is Result.FAILED and overload.explain_delay(since):
+            self._note_haste()
 
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         return verdict.result is Result.INCONCLUSIVE and line.text in self._state.undecided_checks

@@ -20,6 +20,7 @@ from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
@@ -48,6 +49,7 @@ _MIN_EXEC_PAUSE, _MAX_EXEC_PAUSE = 0.125, 1.0
 _EXEC_SECONDS = 5.0
 """The allowance for starting a health check on a busy host."""
 _FIRST_PORT_SECONDS = 5.0
+_EXTENSION_PAUSE = 0.1
 
 
 class NotReady(Exception):
@@ -70,6 +72,7 @@ class Readiness:
     context: EvalContext
     user_code: UserCode
     commands: NodeCommands
+    extender: WaitExtender
     _not_listening: set[str] = field(default_factory=set)
     """The nodes that opened none of their optional ports."""
 
@@ -96,9 +99,20 @@ class Readiness:
         exit_task = asyncio.ensure_future(node.node.wait_exit())
         probe_task = asyncio.ensure_future(self._probe_until(node, ready, waiting))
         try:
+            is_optional = isinstance(ready.probe, AnyPortOpen) and ready.probe.optional
+            began = self.context.now()
             done, _ = await asyncio.wait(
                 {exit_task, probe_task}, timeout=within, return_when=asyncio.FIRST_COMPLETED
             )
+
+            async def attempt() -> Evidence:
+                done.update(each for each in (exit_task, probe_task) if each.done())
+                return Evidence.HOLDS if done else Evidence.SLOW
+
+            if not done and not is_optional:
+                extension = await self.extender.extend(began, within, attempt, _EXTENSION_PAUSE)
+                if extension is not None and probe_task in done:
+                    self.extender.mention(f"the start of {node.name}", within, extension)
             if probe_task in done:
                 probe_task.result()
                 return
@@ -108,7 +122,7 @@ class Readiness:
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
                 raise CannotRun(ended, help=log_tail(node))
-            if isinstance(ready.probe, AnyPortOpen) and ready.probe.optional:
+            if is_optional:
                 self._not_listening.add(node.machine)
                 return
             message = self._wrong_address(node, ready.probe) or waiting.last

@@ -14,7 +14,7 @@ from typing import Any
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.engine.temporal_condition_evaluator import EXTENDED_BY, Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
@@ -58,7 +58,8 @@ class MissedDeadlines:
             max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),
             _MAX_EXTRA,
         )
-        miss = _Miss(expectation, condition, now - within, within, now + extra)
+        began = now - within - expectation.data.get(EXTENDED_BY, 0.0)
+        miss = _Miss(expectation, condition, began, within, now + extra)
         self._misses.append(miss)
         if is_plain(condition):
             miss.watcher = asyncio.create_task(self._watch(miss))

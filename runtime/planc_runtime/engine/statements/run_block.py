@@ -295,7 +295,7 @@ class BlockRunner:
         since = self._context.now()
         after, last_sample = await self._conditions.becomes_true(condition, seconds, since)
         if after is None:
-            return self._conditions.not_in_time(last_sample, seconds, since)
+            return self._conditions.load_expired(last_sample, seconds, since)
         reached.set_result(self._context.now())
         return None
 

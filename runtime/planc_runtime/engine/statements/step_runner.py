@@ -170,10 +170,7 @@ class StepRunner:
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
-        since = self._context.now()
-        after, last_sample = await self._conditions.becomes_true(condition, seconds, since)
-        if after is None:
-            raise self._conditions.not_in_time(last_sample, seconds, since)
+        await self._conditions.wait_until(condition, seconds)
 
     async def eventually(
         self, location: SourceLocation | None, condition: Any, within: Any

@@ -7,13 +7,13 @@ pauses grow with the bound, so the number of polls is limited.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.cross_service.agreement import Comparison
+from planc_runtime.checkers.cross_service.agreement import Comparison, Difference
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import (
@@ -31,11 +31,10 @@ from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation, Results
 from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.nodes.template_rendering import number
-from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.verdicts.cross_service_values import (
     bind,
@@ -77,6 +76,8 @@ _LOOKUPS_PER_LOGIN = 200
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
 """Frequent queries would keep the nodes waiting for a CPU."""
+_INTERMITTENT_READS = 6
+"""The number of reads that must lack a difference which has come and gone before."""
 _REPEAT_SHARE = 0.75
 """The part of a bound in which requests are repeated. A duplicate needs the rest to appear."""
 _CRASHES = ("crash", "lose_unsynced")
@@ -90,7 +91,7 @@ class CrossServiceChecks:
     oplog: OperationLog
     phases: RunPhases
     faults: ActiveFaults
-    overload: OverloadMonitor
+    extender: WaitExtender
     reader: SourceReader
     replicas: ReplicaFinder
     simulator: int | None
@@ -111,14 +112,8 @@ class CrossServiceChecks:
         selection = wanted.operations if isinstance(wanted, Appears) else wanted.each
         if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
             reason = "the operations of a workload with `processes` are known only after its run"
-            verdict = Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
-        else:
-            verdict = await self._on_all_nodes(wanted, since, within, is_timed)
-        excused = self.unless_overloaded(verdict, since)
-        is_excused = excused.result is not verdict.result
-        if is_excused and is_timed and self.faults.at_steps():
-            return verdict if await self._stays_violated(wanted, since, within) else excused
-        return excused
+            return Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
+        return await self._on_all_nodes(wanted, since, within, is_timed)
 
     async def _on_all_nodes(
         self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
@@ -137,36 +132,49 @@ class CrossServiceChecks:
         is_under_load = self.phases.load_since is not None
         return Confirmation(self.reader.untracked(), self.context.now, within, is_under_load)
 
-    async def _stays_violated(self, wanted: Appears | Agrees, since: float, within: float) -> bool:
-        """Give a busy host the time that it has lost, so that a finding replays there too."""
-        patience = Patience(self.overload, since, within)
-        while True:
-            is_over = patience.is_over(self.context.now())
-            verdict = await self.check_now(wanted)
-            if is_over or verdict.result is Result.PASSED:
-                return verdict.result is Result.FAILED or "suspected" in verdict.data
-            await asyncio.sleep(_BUSY_PAUSE)
+    async def _extended(
+        self,
+        verdict: Verdict,
+        since: float,
+        within: float,
+        recount: Callable[[], Awaitable[int | None]],
+    ) -> Verdict:
+        """Return the verdict on data that was missing at the bound, once a busy host has caught up.
 
-    def unless_overloaded(self, verdict: Verdict, since: float) -> Verdict:
-        """Make a failure inconclusive if a busy host may have caused it since a time."""
-        if verdict.result is not Result.FAILED:
+        `recount` returns how much of it is still missing, or None if it cannot be read.
+        """
+        counts: list[int] = []
+
+        async def attempt() -> Evidence:
+            if (count := await recount()) is None:
+                return Evidence.SLOW
+            # A backlog that still shrinks is slow, and not lost.
+            is_shrinking = bool(counts) and count < counts[-1]
+            counts.append(count)
+            if not count:
+                return Evidence.HOLDS
+            return Evidence.SLOW if is_shrinking else Evidence.WRONG
+
+        pause = min(_BUSY_PAUSE, within / 2)
+        if (extension := await self.extender.extend(since, within, attempt, pause)) is None:
             return verdict
-        kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
-        # Only these violations can be the result of a service that was short of CPU time.
-        if kinds in ({"missing"}, {"differs"}) and (delay := self.overload.explain_delay(since)):
-            measured = (
-                f"{verdict.measured}; check the nodes' logs for a broken service. "
-                f"The result is inconclusive because {delay.removeprefix('but ')}"
-            )
-            data = {**verdict.data, "suspected": True}
-            verdict = replace(
-                verdict,
-                result=Result.INCONCLUSIVE,
-                measured=measured,
-                data=data,
-                kind=ResultKind.OVERLOAD,
-            )
-        return verdict
+        after = f"after {extension.elapsed:.1f} s"
+        if extension.evidence is Evidence.WRONG:
+            sequel = f"still {counts[-1]:,} {after}, which allows for the busy host"
+            return replace(verdict, measured=f"{verdict.measured}; {sequel}")
+        sequel = (
+            f"none {after}"
+            if extension.evidence is Evidence.HOLDS
+            else "check the nodes' logs for a broken service"
+        )
+        return replace(
+            verdict,
+            result=Result.INCONCLUSIVE,
+            measured=f"{verdict.measured}; {sequel}. "
+            f"The result is inconclusive because {extension.cause}",
+            data={**verdict.data, "suspected": True},
+            kind=ResultKind.OVERLOAD,
+        )
 
     # --- appears --------------------------------------------------------------------------------
 
@@ -208,7 +216,21 @@ class CrossServiceChecks:
                 return replace(
                     verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
                 )
+        kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
+        # No other violation can be the result of a service that was short of CPU time.
+        if is_timed and kinds == {"missing"}:
+            recount = partial(self._still_missing, wanted, requests, rule)
+            return await self._extended(verdict, since, within, recount)
         return verdict
+
+    async def _still_missing(
+        self, wanted: Appears, requests: Sequence[Request], rule: Rule
+    ) -> int | None:
+        """Return the number of violations if the bound ended now, or None without a result."""
+        rule, snapshots = replace(rule, within=self.context.now() - rule.since), list[Snapshot]()
+        if await self._poll(wanted, snapshots, rule):
+            return None
+        return len(check_appearances(requests, snapshots, rule).violations)
 
     def _to_repeat(self, wanted: Appears) -> list[Operation]:
         """Return the requests that planc sends again, which `per` declares to be harmless.
@@ -382,7 +404,33 @@ class CrossServiceChecks:
         required = left_out.intersection(columns)
         if left_out and not selects_fields(wanted.second, columns, left_out):
             required |= fields.data_fields(left_out, [each.comparison for each in subjects])
-        return agreement_verdict(subjects, within, self._faults(), keyed=keyed, required=required)
+        verdict = agreement_verdict(
+            subjects, within, self._faults(), keyed=keyed, required=required
+        )
+        if is_timed and verdict.result is Result.FAILED:
+            failed = [each for each in compared if each[2].state == "differs"]
+            recount = partial(self._still_different, failed, keyed=keyed)
+            return await self._extended(verdict, since, within, recount)
+        return verdict
+
+    async def _still_different(
+        self, failed: Sequence[tuple[Step, Step, Comparison]], *, keyed: bool
+    ) -> int | None:
+        """Return the number of keys or rows whose difference remains, or None without a result.
+
+        New differences do not count, because they may be the lag of a load that still runs.
+        """
+        count = 0
+        for first, second, comparison in failed:
+            remaining: list[Difference] = []
+            for _ in range(_INTERMITTENT_READS if comparison.is_intermittent else 1):
+                sides = [await self.reader.read(first), await self.reader.read(second)]
+                if any(map(errors_in, sides)):
+                    return None
+                if remaining := comparison.remaining(*map(values_in, sides)):
+                    break
+            count += bool(remaining) if keyed else len(remaining)
+        return count
 
     async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
         for first, second, subject in queue:

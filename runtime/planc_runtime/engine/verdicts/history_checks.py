@@ -218,7 +218,7 @@ class HistoryChecks:
             return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
         verdicts = [self._check_call_durability(each) for each in call_histories]
         if any(verdict.result is Result.FAILED for verdict in verdicts):
-            async for _ in retries(self.topology):
+            async for _ in retries(self.topology, self.convergence.extender):
                 call_histories = await self.final_reads.read_called()
                 verdicts = [self._check_call_durability(each) for each in call_histories]
                 if all(verdict.result is not Result.FAILED for verdict in verdicts):

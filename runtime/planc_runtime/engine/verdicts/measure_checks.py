@@ -206,7 +206,7 @@ class MeasureChecks:
             await self._refresh_metrics(left)
             await self._refresh_metrics(right)
             return self.overload_check.check_with_correction(
-                partial(self._compare_with_limit, wanted, left, right, window)
+                partial(self._compare_with_limit, wanted, left, right, window), left.name
             )
         except (KeyError, Missing) as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())

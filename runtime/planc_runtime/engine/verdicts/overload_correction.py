@@ -7,21 +7,27 @@ the result is inconclusive.
 
 A failure is computed a third time, without the time in which the nodes waited for a CPU
 (`engine.overload.cpu_waits`). It stands only if it is still a failure.
+
+These clocks are generous, because queues multiply a delay. They must not excuse an outage of prompt
+errors, or data that never arrived. Such a failure gets back only the time that was really lost.
 """
 
 from __future__ import annotations
 
 import itertools
+import math
 from bisect import bisect_right
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from planc_runtime.engine.overload.cpu_waits import CpuWaits
+from planc_runtime.engine.overload.cpu_waits import PERIOD, CpuWaits
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
+from planc_runtime.engine.overload.patience import MAX_FACTOR
+from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.workload_timeline_and_history import timeline_of
 from planc_runtime.history.history import History
-from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
@@ -124,7 +130,43 @@ class _ContentionCorrection(OverloadCorrection):
         return corrected
 
 
+class _LostTimeCorrection(OverloadCorrection):
+    """A run without the time that was really lost, up to the limit of an extended wait."""
+
+    def __init__(self, overload: OverloadMonitor) -> None:
+        waits = ((end - waited, end) for _, end, waited in overload.nodes.periods)
+        lost = Intervals.union([*overload.spans, *waits]).spans
+        super().__init__(piece for span in lost for piece in _thinned(*span))
+
+    def timed_out_in_overload(self, operation: Operation) -> bool:
+        return False
+
+
+class _WithoutSlowness(_LostTimeCorrection):
+    """A run in which every operation was served at once, except perhaps the prompt errors."""
+
+    def __init__(self, overload: OverloadMonitor, errors: Container[int] = ()) -> None:
+        super().__init__(overload)
+        self._errors = errors
+
+    def _correct(self, operation: Operation) -> Operation:
+        found = super()._correct(operation)
+        if operation.index in self._errors:
+            return found
+        found.invoked = found.completed = found.intended
+        return replace(found, outcome=Outcome.OK, error=None, error_class=None)
+
+
+def _thinned(start: float, end: float) -> Iterator[tuple[float, float]]:
+    """Yield pieces of a span that leave out one part in `MAX_FACTOR`, evenly."""
+    count = math.ceil((end - start) / PERIOD)
+    for number in range(count):
+        length = (end - start) / count
+        yield start + (number + 1 / MAX_FACTOR) * length, start + (number + 1) * length
+
+
 AS_RECORDED = OverloadCorrection()
+Check = Callable[[OverloadCorrection], Verdict]
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,9 +176,31 @@ class OverloadCheck:
     phases: RunPhases
     overload: OverloadMonitor
 
-    def check_with_correction(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+    def check_with_correction(self, check: Check, measure: str = "") -> Verdict:
         """Return the verdict on a measure, unless overload or CPU contention may explain it."""
-        verdict, waits = self._unless_overloaded(check), self.overload.nodes
+        recorded = check(AS_RECORDED)
+        verdict = self._unless_starved(self._unless_overloaded(recorded, check), check)
+        is_excused = recorded.result is Result.FAILED and verdict.result is not Result.FAILED
+        if is_excused and self._is_more_than_slow(recorded, check, measure):
+            return recorded
+        return verdict
+
+    def _is_more_than_slow(self, failure: Verdict, check: Check, measure: str) -> bool:
+        """Return whether missing data or prompt errors cause a failure by themselves."""
+        if measure == "staleness":
+            is_still_stale = failure.data.get("bounds", (0.0, 0.0))[1] is None
+            corrected = _LostTimeCorrection(self.overload)
+            return is_still_stale and check(corrected).result is Result.FAILED
+        errors = prompt_errors(self.phases.measured_history.operations)
+        return (
+            bool(errors)
+            and check(_WithoutSlowness(self.overload, errors)).result is Result.FAILED
+            and check(_WithoutSlowness(self.overload)).result is not Result.FAILED
+        )
+
+    def _unless_starved(self, verdict: Verdict, check: Check) -> Verdict:
+        """Return the verdict, unless the nodes' waits for a CPU may explain its failure."""
+        waits = self.overload.nodes
         if verdict.result is not Result.FAILED or not waits.periods:
             return verdict
         load = timeline_of(None, self.phases)
@@ -152,9 +216,8 @@ class OverloadCheck:
             verdict, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
         )
 
-    def _unless_overloaded(self, check: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+    def _unless_overloaded(self, first: Verdict, check: Check) -> Verdict:
         """Return the verdict, unless it changes without the time in which planc was overloaded."""
-        first = check(AS_RECORDED)
         if first.result is Result.INCONCLUSIVE or not self.overload.spans:
             return first
         correction = OverloadCorrection(self.overload.spans)

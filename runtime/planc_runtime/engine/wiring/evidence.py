@@ -59,8 +59,8 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         load_policy,
         load_runner,
         final_reads,
-        QueueDrain(config, topology, oplog, phases, clients, faults),
-        Convergence(topology, oplog, final_reads),
+        QueueDrain(config, topology, oplog, phases, clients, faults, run.extender),
+        Convergence(topology, oplog, final_reads, run.extender),
         SourceReader(requests.fanout, requests.executor, config.added),
         ReplicaFinder(topology, context, faults, clients, requests.default_cluster),
     )

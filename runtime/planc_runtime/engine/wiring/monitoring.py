@@ -41,7 +41,7 @@ def build_monitoring(run: RunState) -> Monitoring:
     recorder, faults = run.recorder, run.faults
     user_code = UserCode(config, topology, recorder, run.oplog, run.overload, run.time_limit)
     commands = NodeCommands(config, world, context)
-    readiness = Readiness(config, world, context, user_code, commands)
+    readiness = Readiness(config, world, context, user_code, commands, run.extender)
     status_probe = StatusProbe(context, user_code, commands, config.added)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)

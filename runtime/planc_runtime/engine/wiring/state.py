@@ -18,6 +18,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import World
 from planc_runtime.results.summary import ScenarioSummary
@@ -40,6 +41,7 @@ class RunState:
     context: EvalContext
     time_limit: TimeLimit
     overload: OverloadMonitor
+    extender: WaitExtender
 
 
 def build_state(
@@ -59,6 +61,7 @@ def build_state(
     observations = Observations(world.now)
     view = ClusterView(topology, observations, oplog.values)
     context = EvalContext(view, oplog.history, world.now, config.rng, observations.polled.wait)
+    time_limit, overload = TimeLimit(), OverloadMonitor(world.now)
     return RunState(
         config,
         world,
@@ -70,6 +73,7 @@ def build_state(
         phases,
         observations,
         context,
-        TimeLimit(),
-        OverloadMonitor(world.now),
+        time_limit,
+        overload,
+        WaitExtender(overload, phases, faults, time_limit, summary),
     )

@@ -49,9 +49,15 @@ def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     (tmp_path / "plans").mkdir()
-    (tmp_path / "plans/shop.py").write_text(SHOP)
+    # Only the reads up to the bound get an answer.
+    silent = "if asyncio.get_running_loop().time() > SILENT_FROM:\n        return\n    writer.write"
+    start = "async def main(node):\n    global SILENT_FROM\n"
+    start += "    SILENT_FROM = asyncio.get_running_loop().time() + 1.5"
+    shop = SHOP.replace("writer.write", silent).replace("async def main(node):", start)
+    (tmp_path / "plans/shop.py").write_text(shop)
     (tmp_path / "planc.yaml").write_text("plans: plans\n")
-    monkeypatch.setattr(OverloadMonitor, "explain_delay", lambda *_: "but the host was busy")
+    monkeypatch.setattr(OverloadMonitor, "explain_delay", lambda *_: "the host was busy")
+    monkeypatch.setattr(CpuWaits, "around", lambda _, start, end: end - start)
     reasons = [Reason(kind=ResultKind.OVERLOAD, text=each) for each in others]
     monkeypatch.setattr(InconclusiveReasons, "reasons", lambda _: reasons)
 
@@ -67,7 +73,7 @@ def test_the_reason_leads_with_what_is_missing_and_points_to_the_logs(
 
 
 @pytest.mark.parametrize(("rows", "verdict"), [("[]", "failed"), ("[7]", "inconclusive")])
-def test_after_a_fault_at_a_step_a_busy_host_excuses_only_what_comes_late(
+def test_a_busy_host_excuses_only_what_comes_late(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, rows: str, verdict: str
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -78,9 +84,8 @@ def test_after_a_fault_at_a_step_a_busy_host_excuses_only_what_comes_late(
     (tmp_path / "plans/shop.py").write_text(shop.replace("async def main(node):", start))
     (tmp_path / "planc.yaml").write_text("plans: plans\n")
     monkeypatch.setattr(CpuWaits, "around", lambda _, start, end: end - start)
-    fault = '  crash n1 after it answers "POST" for 50ms\n'
 
-    [summary] = ran(tmp_path, PLAN.replace("  call api.place", f"{fault}  call api.place"))
+    [summary] = ran(tmp_path, PLAN)
 
     assert summary.verdict == verdict, summary.because
     assert "1 missing" in summary.because

@@ -110,17 +110,10 @@ def test_a_system_that_answers_with_errors_is_not_excused(play: Any, overloaded:
     assert summary.expectations[-1].result.value == "failed"
 
 
-@pytest.mark.parametrize(
-    "step",
-    [
-        "await s.eventually(planc.count(planc.leaders(store)) == 2, within=1.0)",
-        "await s.wait_until(planc.count(planc.leaders(store)) == 2, within=1.0)",
-        "await s.wait(100.0)",
-    ],
-)
-def test_a_missed_deadline_under_overload_is_inconclusive(
-    play: Any, request: pytest.FixtureRequest, step: str
+def test_the_timeout_of_a_scenario_under_overload_is_inconclusive(
+    play: Any, request: pytest.FixtureRequest
 ) -> None:
+    step = "await s.wait(100.0)"
     assert play(step, timeout=20.0).verdict is ScenarioVerdict.FAILED
     request.getfixturevalue("overloaded")
     summary = play(step, timeout=20.0)
@@ -184,7 +177,7 @@ async def watched(step: float, busy: float) -> list[tuple[float, float]]:
         (0.03, ASKED.format("planc.throughput() >= 100.0"), "inconclusive"),
         (0.003, ASKED.format("planc.throughput() >= 100.0"), "failed"),
         (0.06, ASKED.format('planc.latency("p50") > 0.0001'), "passed"),
-        (0.06, TWO_LEADERS, "inconclusive"),
+        (0.06, TWO_LEADERS, "failed"),
         (0.003, TWO_LEADERS, "failed"),
     ],
 )

@@ -1,0 +1,104 @@
+"""Extension of a wait whose bound has expired on a busy host.
+
+A busy host extends a wait, and excuses only slowness. The system gets back the time that the host
+took away. If it then still gives a wrong answer, or still lacks data, the wait has failed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.overload.patience import PROMPT, Patience
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.results.summary import ScenarioSummary
+
+_LAST_ATTEMPT = 30.0
+"""Seconds for the attempt that is in flight when the longest extension ends."""
+
+
+class Evidence(Enum):
+    """What an attempt has shown."""
+
+    HOLDS = auto()
+    WRONG = auto()
+    """A prompt wrong answer, or data that is missing."""
+    SLOW = auto()
+    """Nothing that a lack of CPU time could not explain, such as a timeout."""
+
+
+@dataclass(frozen=True, slots=True)
+class Extension:
+    """The result of an extended wait."""
+
+    evidence: Evidence
+    elapsed: float
+    """The seconds since the wait began, including its bound."""
+    cause: str
+    """How busy the host was, as a clause."""
+
+
+@dataclass(frozen=True, slots=True)
+class WaitExtender:
+    overload: OverloadMonitor
+    phases: RunPhases
+    faults: ActiveFaults
+    time_limit: TimeLimit
+    summary: ScenarioSummary
+
+    async def extend(
+        self, since: float, bound: float, attempt: Callable[[], Awaitable[Evidence]], pause: float
+    ) -> Extension | None:
+        """Repeat an attempt until it holds, or until the system has had `bound` seconds to run.
+
+        Returns None without any attempt if the host was not busy.
+        """
+        if not (cause := self.overload.explain_delay(since)):
+            return None
+        patience, evidence = self.patience(since, bound), Evidence.SLOW
+        # The scenario's timeout would otherwise end the extension, and excuse a wrong answer.
+        with self.time_limit.suspended(), contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(patience.longest_extension + _LAST_ATTEMPT):
+                evidence = await self._repeat(attempt, patience, pause)
+        return Extension(evidence, self.phases.now() - since, cause)
+
+    def patience(self, since: float, bound: float) -> Patience:
+        """Return a deadline that also allows for the work which a starved load has left queued."""
+        loads = [(each.start, each.end) for each in self.phases.blocks if each.driven]
+        if self.phases.load_since is not None:
+            loads.append((self.phases.load_since, since))
+        waits = self.overload.nodes
+        backlog = waits.around(*loads[-1]) if loads and waits.slowed(*loads[-1]) else 0.0
+        return Patience(self.overload, since, bound, max(0.0, backlog))
+
+    def mention(self, subject: str, bound: float, extension: Extension) -> None:
+        """Remark that the scenario went on after a wait that ended only in its extension."""
+        self.summary.remarks.append(
+            f"{subject} took {extension.elapsed:.1f} s instead of at most {bound:g} s, "
+            f"but {extension.cause}"
+        )
+
+    async def _repeat(
+        self, attempt: Callable[[], Awaitable[Evidence]], patience: Patience, pause: float
+    ) -> Evidence:
+        now, faults = self.phases.now, self._fault_state()
+        while True:
+            began = now()
+            evidence = await attempt()
+            if self._fault_state() != faults:
+                # A heal may have made the condition true, and a new fault may keep it false.
+                return Evidence.SLOW
+            if evidence is Evidence.HOLDS:
+                return Evidence.SLOW if patience.is_over(now() - pause - PROMPT) else evidence
+            if patience.is_over(began):
+                return evidence
+            await asyncio.sleep(pause)
+
+    def _fault_state(self) -> list[float | None]:
+        return [each.record.end for each in self.faults.all]
