@@ -30,6 +30,7 @@ from planc_runtime.results.summary import (
     Reason,
     ScenarioSummary,
 )
+from planc_runtime.results.verdict_rule import Ending, Result, verdict_of
 from planc_vocabulary.result_kinds import LEFT_OUT, ResultKind
 from planc_vocabulary.rolled_back import RolledBack
 
@@ -82,6 +83,15 @@ class TrialViolation:
 
 
 @dataclass(frozen=True)
+class Doubt:
+    """Something that would keep even a run without a violation from passing."""
+
+    text: str
+    check: str | None = None
+    """The source text of the check that is undecided, if the doubt is about one."""
+
+
+@dataclass(frozen=True)
 class TrialResult:
     verdict: str
     violations: tuple[TrialViolation, ...] = ()
@@ -112,8 +122,7 @@ class TrialResult:
     """The records of the faults of a trial with a script."""
     fault_count: int = 0
     """The number of faults that the run has reached."""
-    doubts: tuple[str, ...] = ()
-    """What would keep even a run whose checks have all held from passing."""
+    doubts: tuple[Doubt, ...] = ()
     folder: Path | None = field(default=None, compare=False)
     """The run's logs and history. The next run of the same worker replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
@@ -145,22 +154,18 @@ def read_trial_result(
     summary = ScenarioSummary.find(folder)
     if summary is None:
         return TrialResult("error", reason=outcome.because)
-    verdict = outcome.verdict
     # After an error of the backend, the nodes' behaviour is not representative.
-    violations = _violations(trial, summary, plan) if verdict != "error" else ()
+    violations = _violations(trial, summary, plan) if outcome.verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]
-    has_excuse = bool(summary.reasons or undecided)
     undecided = [*undecided_in_rounds(summary).values()] if trial.reports_rounds else undecided
-    doubts = [each for each in summary.reasons if not _is_harmless(each, plan)]
-    only_idle_faults = has_excuse and not doubts and not undecided
-    if violations:
-        verdict = "failed"
-    elif verdict == "failed":
-        # A step such as a call has failed, so the checks after it were not evaluated.
-        verdict = "inconclusive"
-    elif verdict == "inconclusive" and only_idle_faults and _was_tested(trial, summary):
-        # A triggered fault is the whole point of its trial.
-        verdict = "passed" if trial.script is None else verdict
+    reasons = [each for each in summary.reasons if not _omits_no_check(each, plan)]
+    doubts = [each for each in reasons if each.kind not in _IDLE_FAULTS]
+    verdict = outcome.verdict
+    if violations or verdict in ("failed", "inconclusive"):
+        # A failed step is no violation. It only keeps the checks after it from being evaluated.
+        results = [Result.FAILED for _ in violations] + [Result.INCONCLUSIVE for _ in undecided]
+        ending = _ending(trial, summary, outcome)
+        verdict = verdict_of(results, reasons, ending, tolerated=_IDLE_FAULTS).value
     reason = outcome.because
     if unusable := [each for each in undecided if each.kind is ResultKind.SUITE_UNUSABLE]:
         reason = unusable[0].measured
@@ -194,8 +199,8 @@ def read_trial_result(
         faults=tuple(summary.faults) if trial.script else (),
         fault_count=len(summary.faults),
         doubts=(
-            *(f"`{each.text}`: {each.measured}" for each in undecided),
-            *(each.text for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
+            *(Doubt(f"`{each.text}`: {each.measured}", each.text) for each in undecided),
+            *(Doubt(each.text) for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
         ),
         has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons)
         and any(each.hold == "skipped" for each in summary.faults),
@@ -299,17 +304,22 @@ def _subject(failed: ExpectationSummary) -> str:
     return failed.kind.value.replace("_", " ")
 
 
-def _is_harmless(reason: Reason, plan: PlanFile) -> bool:
-    """Return whether a reason only says that a fault missed or had no effect."""
-    if reason.kind is ResultKind.NOT_EXECUTED:
-        return PurePosixPath(reason.line).name not in _lines_with_checks(plan)
-    return reason.kind in _IDLE_FAULTS
+def _omits_no_check(reason: Reason, plan: PlanFile) -> bool:
+    """Return whether a reason is about a statement that was not executed and has no check."""
+    is_omission = reason.kind is ResultKind.NOT_EXECUTED
+    return is_omission and PurePosixPath(reason.line).name not in _lines_with_checks(plan)
 
 
-def _was_tested(trial: Trial, summary: ScenarioSummary) -> bool:
-    """Return whether a run reached its end and injected a fault. An episode reports that itself."""
+def _ending(trial: Trial, summary: ScenarioSummary, outcome: ScenarioResult) -> Ending:
+    """Return whether a run that did not pass has tested enough for a hunt to let it pass."""
+    # A hunt can tolerate only a cause that the summary names.
+    has_cause = bool(summary.reasons) or any(e.result != "passed" for e in summary.expectations)
+    # An episode reports itself whether its fault was injected.
     is_injected = trial.reports_rounds or any(fault.hold == "installed" for fault in summary.faults)
-    return is_injected and not summary.not_reached
+    is_tested = outcome.verdict == "inconclusive" and is_injected and not summary.not_reached
+    # A triggered fault is the whole point of a trial with a script.
+    may_pass = has_cause and is_tested and trial.script is None
+    return Ending.COMPLETED if may_pass else Ending.INCOMPLETE
 
 
 def _lines_with_checks(plan: PlanFile) -> set[str]:

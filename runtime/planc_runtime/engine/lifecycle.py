@@ -32,11 +32,8 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.service_recovery import ServiceRecovery
-from planc_runtime.engine.summary.run_summary import (
-    ScenarioOutcome,
-    is_scenario_error,
-    record_error,
-)
+from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
+from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
@@ -90,7 +87,7 @@ class Lifecycle:
             await self._drive(parameters)
             completed = True
         except BaseException as error:
-            record_error(self.recorder.summary, error, self.config.declaration)
+            record_error(self.recorder.summary, self.recorder.notes, error, self.config.declaration)
             if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
                 self.recorder.debug_error(error)
             if not is_scenario_error(error):
@@ -121,7 +118,7 @@ class Lifecycle:
         summary = self.recorder.summary
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             summary.remarks = list(dict.fromkeys([*summary.remarks, error.message]))
-        record_error(summary, error, self.config.declaration)
+        record_error(summary, self.recorder.notes, error, self.config.declaration)
 
     async def _set_up(self, parameters: Mapping[str, Any]) -> None:
         """Start the mocks and then all clusters, unless the backend lacks a required fault."""

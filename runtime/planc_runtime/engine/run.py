@@ -22,11 +22,11 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.version_switches import is_at_least
-from planc_runtime.engine.summary import run_summary
 from planc_runtime.engine.summary.failure_message import ScenarioFailed
-from planc_runtime.engine.summary.joint_summary import FinishedRun, join
+from planc_runtime.engine.summary.initial_summary import initial_summary
+from planc_runtime.engine.summary.joint_summary import join
+from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.errors import NotSupported
-from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
@@ -51,7 +51,7 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    new_summary = partial(run_summary.initial_summary, declaration, parameters, options, test)
+    new_summary = partial(initial_summary, declaration, parameters, options, test)
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
     config = ScenarioConfig(declaration, options, summary.seed, folder)
     may_stress = declaration.stress is not False and is_at_least(STRESS_RUNS, config)
@@ -93,8 +93,8 @@ def _needs_overlaps(control: str | None) -> bool:
 
 def _may_be_overloaded(stress: FinishedRun) -> bool:
     """Return whether the result of a stress run may rest on requests that were turned away."""
-    differs = stress.binding_result(overloaded=True) is not stress.binding_result(overloaded=False)
-    return stress.has_verdict and stress.notes.turned_away > 0 and differs
+    excused, strict = (stress.binding_verdict(overloaded=each) for each in (True, False))
+    return stress.has_verdict and stress.notes.turned_away > 0 and excused is not strict
 
 
 def _repeat_with_pairs(
@@ -129,17 +129,19 @@ def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Opt
     was_aborted = any(each.kind is ResultKind.ABORTED for each in summary.expectations)
     if not stress.has_verdict or (was_aborted and (notes.is_running_system or len(runs) == 1)):
         return False
-    result = stress.binding_result(overloaded=notes.turned_away > 0)
-    if result is Result.FAILED and notes.is_running_system:
+    binding = stress.binding_verdict(overloaded=notes.turned_away > 0)
+    if binding is ScenarioVerdict.FAILED and notes.is_running_system:
         return False  # A second run would only measure the damage.
     # A hunt asks only whether its trial fails.
     is_trial = options.verdict_only or options.stop_at is not None
     if Run.DECLARED in runs or notes.is_partial:
-        return not (result is Result.FAILED and options.stop_at == ANY_CHECK)
+        return not (binding is ScenarioVerdict.FAILED and options.stop_at == ANY_CHECK)
     if summary.verdict is ScenarioVerdict.FAILED:
-        return result is not Result.FAILED
+        return binding is not ScenarioVerdict.FAILED
     return (
-        summary.verdict is ScenarioVerdict.INCONCLUSIVE and result is Result.PASSED and not is_trial
+        summary.verdict is ScenarioVerdict.INCONCLUSIVE
+        and binding is ScenarioVerdict.PASSED
+        and not is_trial
     )
 
 

@@ -27,8 +27,8 @@ from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
-from planc_runtime.engine.summary import run_summary
-from planc_runtime.engine.summary.joint_summary import FinishedRun
+from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
+from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.capability_checks import fault_kinds_in
@@ -94,8 +94,8 @@ def run_once(
         with measured or nullcontext(), exposing_files_folder(folder):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
     except BaseException as error:
-        run_summary.record_error(summary, error, declaration)
-        if not run_summary.is_scenario_error(error):
+        record_error(summary, notes, error, declaration)
+        if not is_scenario_error(error):
             raise
     finally:
         summary.wall = time.perf_counter() - began
@@ -187,9 +187,7 @@ async def _run_in_world(
 def check_backend_allowed(declaration: ScenarioDeclaration, backend: str) -> None:
     """Raise NotSupported for a backend that the plan excludes."""
     if declaration.only_on and backend not in declaration.only_on:
-        raise run_summary.Excluded(f"the plan runs it only on {', '.join(declaration.only_on)}")
+        raise Excluded(f"the plan runs it only on {', '.join(declaration.only_on)}")
     if backend in declaration.skip_on:
         reason = declaration.skip_on[backend]
-        raise run_summary.Excluded(
-            f"the plan skips it on {backend}" + (f": {reason}" if reason else "")
-        )
+        raise Excluded(f"the plan skips it on {backend}" + (f": {reason}" if reason else ""))

@@ -81,7 +81,7 @@ def _imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
 
 def _write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
     from planc_runtime.engine.scenario_folder import copy_plan, reset_folder, scenario_folder
-    from planc_runtime.engine.summary.run_summary import initial_summary
+    from planc_runtime.engine.summary.initial_summary import initial_summary
 
     options, test = _options(item, declaration), _test(item)
     folder = scenario_folder(declaration.plan.key, test, options)
@@ -156,6 +156,7 @@ def _naming_patches(
         suspicion,
     )
     from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+    from planc_runtime.results.verdict_rule import Ending, set_verdict
 
     simulated = traits_of(backend).simulated
     if backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on:
@@ -174,7 +175,7 @@ def _naming_patches(
             error = error.exceptions[0]
         because = _redactor().data(f"{type(error).__name__}: {error}\n{note}")
         if stored := ScenarioSummary.find(folder):
-            stored.verdict, stored.because = ScenarioVerdict.ERROR, because
+            set_verdict(stored, Ending.ERROR, because)
             stored.write(folder)
         raise CannotRun(because) from None
     summary = item.stash[_SUMMARY]

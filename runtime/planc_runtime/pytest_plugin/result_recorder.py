@@ -18,6 +18,7 @@ import pytest
 from planc_runtime.pytest_plugin.scenario_items import CollectedTest, ReportNote, note_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 
 _PHASES = ("setup", "call", "teardown")
@@ -102,8 +103,7 @@ class ResultRecorder:
             summary = self._summary(entry)
             if summary.verdict in (ScenarioVerdict.PASSED, ScenarioVerdict.INTERRUPTED):
                 # A pass may be that of the first of two runs.
-                summary.verdict = ScenarioVerdict.INTERRUPTED
-                summary.because = cause or summary.because
+                set_verdict(summary, Ending.INTERRUPTED, cause or summary.because)
                 with suppress(OSError):
                     summary.write(entry.folder)
 
@@ -165,7 +165,7 @@ def _apply(
     if report.when not in _PHASES:
         _record_death(summary, report)
     elif is_call and is_unexpected_pass:
-        summary.verdict, summary.because = ScenarioVerdict.FAILED, report.longreprtext
+        set_verdict(summary, Ending.UNEXPECTED_PASS, report.longreprtext)
         summary.reasons.append(Reason(kind=ResultKind.UNEXPECTED_PASS, text=summary.because))
     elif report.failed and not note.is_verdict:
         phase = "" if is_call else f"pytest's {report.when} failed: "
@@ -177,8 +177,8 @@ def _apply(
     elif is_call and is_undecided:
         _add_error(summary, "a pytest plug-in or a conftest.py kept the scenario from running")
     elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
-        summary.verdict = ScenarioVerdict.XFAILED
-        summary.because = f"known bug: {note.known_bug}\n{summary.because}"
+        because = f"known bug: {note.known_bug}\n{summary.because}"
+        set_verdict(summary, Ending.EXPECTED_FAILURE, because)
 
 
 def _record_death(summary: ScenarioSummary, report: pytest.TestReport) -> None:
@@ -186,12 +186,13 @@ def _record_death(summary: ScenarioSummary, report: pytest.TestReport) -> None:
     if output.get("exitstatus") != pytest.ExitCode.INTERRUPTED:
         _add_error(summary, f"its pytest process died: {_text_of(report)}")
     elif summary.verdict in (ScenarioVerdict.PASSED, ScenarioVerdict.INTERRUPTED):
-        summary.verdict = ScenarioVerdict.INTERRUPTED
-        summary.because = "an interrupt or `pytest.exit` stopped its pytest process"
+        because = "an interrupt or `pytest.exit` stopped its pytest process"
+        set_verdict(summary, Ending.INTERRUPTED, because)
 
 
 def _skip(summary: ScenarioSummary, because: str) -> None:
-    summary.verdict, summary.skip, summary.because = ScenarioVerdict.SKIPPED, "declared", because
+    summary.skip = "declared"
+    set_verdict(summary, Ending.REFUSED, because)
 
 
 def _add_error(summary: ScenarioSummary, text: str) -> None:
@@ -200,7 +201,8 @@ def _add_error(summary: ScenarioSummary, text: str) -> None:
     if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR):
         summary.because += f"\n{text}"
     else:
-        summary.verdict, summary.skip, summary.because = ScenarioVerdict.ERROR, None, text
+        summary.skip = None
+        set_verdict(summary, Ending.ERROR, text)
 
 
 def _text_of(report: pytest.TestReport) -> str:

@@ -25,8 +25,7 @@ def why_no_pass(result: TrialResult, known: Exploration) -> str:
     """
     if result.verdict not in ("passed", "inconclusive"):
         return describe(result) or result.verdict
-    stated = tuple(f"`{each}`" for each in known.undecided_checks)
-    doubts = (first_line(each) for each in result.doubts if not each.startswith(stated))
+    doubts = (first_line(e.text) for e in result.doubts if e.check not in known.undecided_checks)
     return doubt_about(result.faults) or next(doubts, "")
 
 

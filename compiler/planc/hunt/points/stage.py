@@ -134,7 +134,7 @@ class PointsStage:
         elif known is None or result.exploration is None:
             job.block(first_line(result.reason))
         elif known.is_verified and not result.violations:
-            coverage.doubts |= dict.fromkeys(map(first_line, result.doubts))
+            coverage.doubts |= dict.fromkeys(first_line(each.text) for each in result.doubts)
         else:
             examine = self._confirm if known.batch else self._examine_baseline
             with _with_kept_folder(result) as kept:

@@ -47,7 +47,8 @@ class Recorder:
     def off_the_record(self) -> Iterator[None]:
         """Keep what happens in the block out of the scenario's events and its summary."""
         kept = self.summary, self.notes
-        self.summary, self.notes = self.summary.model_copy(deep=True), RunNotes()
+        self.summary = self.summary.model_copy(deep=True)
+        self.notes = RunNotes(ending=self.notes.ending)
         self._is_recording = False
         try:
             yield

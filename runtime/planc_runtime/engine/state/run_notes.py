@@ -1,10 +1,12 @@
-"""What one run of a scenario learns, besides its summary, that decides about the other run."""
+"""What one run of a scenario learns besides its summary, for its verdict and for the other run."""
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass, field
 from enum import Enum, auto
+
+from planc_runtime.results.verdict_rule import Ending
 
 
 class Claim(Enum):
@@ -20,6 +22,7 @@ class Claim(Enum):
 
 @dataclass(slots=True)
 class RunNotes:
+    ending: Ending = Ending.UNDECIDED
     claims: dict[str, Claim] = field(default_factory=dict)
     """The claim of each `expect`, by its line."""
     remarks: list[str] = field(default_factory=list)

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 
-from planc_runtime.engine.state.run_notes import Claim, RunNotes
-from planc_runtime.engine.summary.run_summary import conclude_from_results
+from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.summary.verdict_text import explain_results
+from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.verdicts.reach import OVERLAPS
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
@@ -16,98 +17,54 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
+from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
-_OF_TIMING = frozenset(
-    {
-        ResultKind.NOT_EXECUTED,
-        ResultKind.FAULT_NOT_APPLIED,
-        ResultKind.FAULT_WITHOUT_EFFECT,
-        ResultKind.FAULT_WITHOUT_LOAD,
-    }
-)
-"""The gaps between clumps can cause these, and none is a sign of a bug."""
-_OF_CONDITIONS = frozenset(
-    {
-        ResultKind.CHECK,
-        ResultKind.MISSED_DEADLINE,
-        ResultKind.STEP,
-        ResultKind.USER_CODE,
-        ResultKind.NOT_REJECTED,
-    }
-)
-_DECIDED = (ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.FAILED)
 _SEVERITY = (Result.PASSED, Result.INCONCLUSIVE, Result.FAILED).index
 _OF_HISTORY = ("operations", "evidence")
 """The entries of a result's data that point into the history of its own run."""
 
 
-@dataclass(frozen=True, slots=True)
-class FinishedRun:
-    summary: ScenarioSummary
-    notes: RunNotes
-
-    @property
-    def has_verdict(self) -> bool:
-        return self.summary.verdict in _DECIDED
-
-    def binding_result(self, *, overloaded: bool) -> Result:
-        """Return the worst result of a stress run that no declared run can overrule."""
-        results = [
-            e.result for e in self.summary.expectations if self.binds(e, overloaded=overloaded)
-        ]
-        # A measure may expect that every request is refused.
-        harmless = _OF_TIMING | ({ResultKind.WORKLOAD_REJECTED} if self.notes.is_partial else set())
-        results += [Result.INCONCLUSIVE for e in self.summary.reasons if e.kind not in harmless]
-        return max(results, key=_SEVERITY, default=Result.PASSED)
-
-    def binds(self, found: ExpectationSummary, *, overloaded: bool) -> bool:
-        """`overloaded` says that the clumps made the service turn requests away."""
-        if found.kind is ResultKind.ABORTED:
-            return self.notes.is_running_system
-        if self.lacks_evidence(found):
-            return False
-        is_condition = self.notes.claims.get(found.line, Claim.CONDITION) is Claim.CONDITION
-        relies_on_service = is_condition and found.kind in _OF_CONDITIONS
-        return not (overloaded and (relies_on_service or found.kind is ResultKind.FLOWS_STOPPED))
-
-    def lacks_evidence(self, found: ExpectationSummary) -> bool:
-        """Return whether an expectation missed only something that the other run may show."""
-        if self.notes.claims.get(found.line) is Claim.WITNESS:
-            return found.result is not Result.PASSED
-        return found.kind is ResultKind.VACUOUS and found.data.get(OVERLAPS) != 0
-
-
 def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
-    """Return the summary of the run that decides, with what only the other run has found."""
-    killed = sorted({*stress.summary.killed_nodes, *declared.summary.killed_nodes})
-    stress.summary.killed_nodes = declared.summary.killed_nodes = killed
+    """Return the summary of the run that decides, with what only the other run has found.
+
+    Neither run is changed.
+    """
     if declared.notes.ends_in_outage:
-        _withdraw(ResultKind.NOT_SERVING, stress.summary)
+        stress = _without(ResultKind.NOT_SERVING, stress)
     if declared.notes.errors:
-        _withdraw(ResultKind.RACE_ERRORS, stress.summary)
+        stress = _without(ResultKind.RACE_ERRORS, stress)
     overloaded = stress.notes.turned_away > 2 * declared.notes.turned_away
-    results = dict(_numbered(stress.summary.expectations))
     binding = {
         key: each
-        for key, each in results.items()
+        for key, each in _numbered(stress.summary.expectations)
         if each.result is Result.PASSED or stress.binds(each, overloaded=overloaded)
     }
-    _borrow_evidence(declared, binding, stress.summary)
+    declared = _with_borrowed_evidence(declared, binding, stress.summary)
     own = dict(_numbered(declared.summary.expectations))
-    worst = stress.binding_result(overloaded=overloaded)
     fails_alone = any(
         each.result is Result.FAILED and (key not in own or own[key].result is not Result.FAILED)
         for key, each in binding.items()
     )
-    has_passed = declared.summary.verdict is ScenarioVerdict.PASSED
-    if fails_alone or (worst is Result.INCONCLUSIVE and has_passed):
+    doubts_pass = (
+        stress.binding_verdict(overloaded=overloaded) is ScenarioVerdict.INCONCLUSIVE
+        and declared.summary.verdict is ScenarioVerdict.PASSED
+    )
+    if fails_alone or doubts_pass:
         summary = _with_other(stress.summary, binding, declared.summary, own)
-        if len(binding) < len(results):
-            conclude_from_results(summary)
-        return summary
+        is_whole = len(binding) == len(stress.summary.expectations)
+        return summary if is_whole else _judged_again(summary, summary.expectations)
     summary = _with_other(declared.summary, own, stress.summary, binding)
+    _mention_stress_run(summary, stress, declared.notes, overloaded=overloaded)
+    return summary
+
+
+def _mention_stress_run(
+    summary: ScenarioSummary, stress: FinishedRun, declared: RunNotes, *, overloaded: bool
+) -> None:
+    """Add what the stress run has seen to a joint summary that the declared run has decided."""
+    has_passed = summary.verdict is ScenarioVerdict.PASSED
     if stress.summary.verdict is ScenarioVerdict.PASSED:
         # Its counts and remarks say which races a pass has been exposed to.
         counted = {each.condition for each in stress.summary.reach}
@@ -121,24 +78,30 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
         summary.remarks.insert(
             0, f"the declared run decided what the stress run could not{busy}: {because}"
         )
-    if (errors := stress.notes.errors) and not declared.notes.errors:
+    if (errors := stress.notes.errors) and not declared.errors:
         [(error, _)] = errors.most_common(1)
         summary.remarks.insert(
             0,
             f"only the stress run got errors without a fault, and no measure judges them: "
             f"{errors.total():,}, mostly {error}",
         )
-    if declared.notes.is_running_system and not has_passed:
+    if declared.is_running_system and not has_passed:
         summary.because += "\nthe stress run had sent the same load to this system just before"
-    return summary
 
 
-def _withdraw(kind: ResultKind, stress: ScenarioSummary) -> None:
+def _without(kind: ResultKind, stress: FinishedRun) -> FinishedRun:
     """Drop a failure that the declared load causes too, and that its measures therefore judge."""
-    rest = [each for each in stress.expectations if each.kind is not kind]
-    if len(rest) < len(stress.expectations):
-        stress.expectations = rest
-        conclude_from_results(stress)
+    rest = [each for each in stress.summary.expectations if each.kind is not kind]
+    if len(rest) == len(stress.summary.expectations):
+        return stress
+    return replace(stress, summary=_judged_again(stress.summary, rest))
+
+
+def _judged_again(summary: ScenarioSummary, results: list[ExpectationSummary]) -> ScenarioSummary:
+    """Return a copy with other results. A step that ended the run counts only as one of them."""
+    copy = summary.model_copy(update={"expectations": results})
+    set_verdict(copy, Ending.COMPLETED, explain_results(copy))
+    return copy
 
 
 _Key = tuple[str, str, int]
@@ -152,21 +115,21 @@ def _numbered(results: Sequence[ExpectationSummary]) -> Iterator[tuple[_Key, Exp
         yield (each.line, each.text, rounds[each.line, each.text]), each
 
 
-def _borrow_evidence(
+def _with_borrowed_evidence(
     declared: FinishedRun, found: dict[_Key, ExpectationSummary], stress: ScenarioSummary
-) -> None:
+) -> FinishedRun:
     """Take the stress run's pass of an expectation for which the declared run saw too little."""
-    summary = declared.summary
-    before, summary.expectations = summary.expectations, []
-    for key, each in _numbered(before):
+    summary, results = declared.summary, []
+    for key, each in _numbered(summary.expectations):
         is_shown = key in found and found[key].result is Result.PASSED
         is_weaker = declared.lacks_evidence(each) or (
             each.result is Result.PASSED and OVERLAPS in each.data
         )
-        summary.expectations.append(_moved(found[key], stress) if is_shown and is_weaker else each)
-    results = [each.result for each in summary.expectations]
-    if declared.has_verdict and results != [each.result for each in before]:
-        conclude_from_results(summary)
+        results.append(_moved(found[key], stress) if is_shown and is_weaker else each)
+    differs = [each.result for each in results] != [each.result for each in summary.expectations]
+    if declared.has_verdict and differs:
+        return replace(declared, summary=_judged_again(summary, results))
+    return replace(declared, summary=summary.model_copy(update={"expectations": results}))
 
 
 def _with_other(
@@ -175,6 +138,7 @@ def _with_other(
     other: ScenarioSummary,
     others: dict[_Key, ExpectationSummary],
 ) -> ScenarioSummary:
+    """Return a copy of a summary that has the worse of both runs' results for each statement."""
     results = {}
     for key in (others | own) if other.run is Run.DECLARED else (own | others):
         is_worse = key in others and (
@@ -182,10 +146,13 @@ def _with_other(
         )
         results[key] = _moved(others[key], other) if is_worse else own[key]
     assert other.run is not None
-    summary.expectations, summary.wall = list(results.values()), summary.wall + other.wall
-    summary.added = Counter(summary.added) + Counter(other.added)
-    summary.other_run = OtherRun(run=other.run, workloads=other.workloads)
-    return summary
+    joint = summary.model_copy()
+    joint.expectations, joint.wall = list(results.values()), summary.wall + other.wall
+    joint.remarks = list(summary.remarks)
+    joint.killed_nodes = sorted({*summary.killed_nodes, *other.killed_nodes})
+    joint.added = Counter(summary.added) + Counter(other.added)
+    joint.other_run = OtherRun(run=other.run, workloads=other.workloads)
+    return joint
 
 
 def _moved(result: ExpectationSummary, origin: ScenarioSummary) -> ExpectationSummary:

@@ -21,7 +21,8 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary
+from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -45,7 +46,7 @@ class CrashLoops:
     async def check(self) -> None:
         """Watch recently restarted nodes until they stay up or loop, and record the outcome."""
         summary = self.recorder.summary
-        undecided = summary.verdict is ScenarioVerdict.INTERRUPTED and not summary.because
+        undecided = self.recorder.notes.ending is Ending.UNDECIDED
         nodes = [each for each in self.topology.nodes() if each.service.restart.when != "no"]
         ended = self.context.now()
         watching = undecided and all(e.result is not Result.FAILED for e in summary.expectations)

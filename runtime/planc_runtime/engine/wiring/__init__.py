@@ -12,7 +12,7 @@ from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.state.run_notes import RunNotes
-from planc_runtime.engine.summary.run_summary import ScenarioOutcome
+from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.reach import Reach

@@ -1,0 +1,190 @@
+"""Translation of the exception that ends a run early into its ending, a result and a text."""
+
+from __future__ import annotations
+
+import os
+import re
+import traceback
+
+from planc_runtime.engine.scenario_config import locate_scenario
+from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.summary.verdict_text import first_of, refusal
+from planc_runtime.engine.temporal_condition_evaluator import WaitTimedOut
+from planc_runtime.errors import (
+    Aborted,
+    BuildFailed,
+    Inconclusive,
+    NotInstalled,
+    NotSupported,
+    OverBudget,
+    Overloaded,
+    PlancError,
+    RunawayInterrupt,
+    StepFailed,
+    UnusableSuite,
+    UserCodeFailed,
+)
+from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.exchange import examples_in
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after
+from planc_runtime.results.summary import (
+    WITHIN_BUDGET,
+    ExpectationSummary,
+    Reason,
+    ScenarioSummary,
+    ScenarioVerdict,
+    StatementSummary,
+)
+from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_vocabulary.result_kinds import ResultKind
+
+_KINDS = {
+    Aborted: ResultKind.ABORTED,
+    Overloaded: ResultKind.OVERLOAD,
+    UnusableSuite: ResultKind.SUITE_UNUSABLE,
+    UserCodeFailed: ResultKind.USER_CODE,
+}
+"""The kinds of the errors that end a scenario, other than a plain failed step."""
+
+
+class Excluded(NotSupported):
+    """The plan excludes this backend."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__("", "")
+        self.message = reason
+
+
+def is_scenario_error(error: BaseException) -> bool:
+    """Return whether an exception maps to a verdict, rather than being a bug or an interrupt."""
+    return isinstance(error, PlancError)
+
+
+def record_error(
+    summary: ScenarioSummary,
+    notes: RunNotes,
+    error: BaseException,
+    declaration: ScenarioDeclaration,
+) -> None:
+    """Record the error that ended a scenario early. Only the first error counts.
+
+    It also overrides a pass, because a run whose results could not be written has not passed.
+    """
+    if isinstance(error, RunawayInterrupt):
+        summary.reasons.append(Reason(kind=ResultKind.RUNAWAY, text=str(error)))
+    has_passed = summary.verdict is ScenarioVerdict.PASSED
+    if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
+        return
+    location = _body_location(error, declaration)
+    ending, because = _record(summary, error, location, declaration)
+    if has_passed and ending is Ending.INTERRUPTED:
+        # An interrupt that comes after the checks has not cut the run short.
+        summary.because = because
+    else:
+        notes.ending = ending
+        set_verdict(summary, ending, because, has_all_results=False)
+    if location is not None:
+        summary.not_reached = [
+            StatementSummary(line=str(line), text=line.text)
+            for line in statements_after(location, declaration.plan.source)
+        ]
+
+
+def record_skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
+    """Record whether the plan or a missing capability is the cause of a skip."""
+    summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
+    if cause.fault:
+        kind = ResultKind.FAULT_UNSUPPORTED
+        summary.reasons.append(Reason(kind=kind, text=because, fault=cause.fault))
+
+
+def _record(
+    summary: ScenarioSummary,
+    error: BaseException,
+    location: SourceLocation | None,
+    declaration: ScenarioDeclaration,
+) -> tuple[Ending, str]:
+    """Add the result or the reason that an error amounts to. Return the ending and its text."""
+    # A block executes when the body leaves it, so the error's own location is more precise.
+    if isinstance(error, PlancError) and isinstance(error.location, SourceLocation):
+        location = error.location
+    where = None if location is None else locate(location, declaration.plan.source)
+    match error:
+        case NotSupported():
+            because = refusal(error) if isinstance(error, NotInstalled) else error.message
+            record_skip(summary, error, because)
+            return Ending.UNSUPPORTED, because
+        case OverBudget():
+            violation = _over_budget(error, declaration)
+            summary.expectations.insert(0, violation)
+            return Ending.FAILED_STEP, first_of([violation])
+        case Inconclusive() | StepFailed() | Missing():
+            line = where or locate_scenario(declaration)
+            step = _ended_step(error, line)
+            summary.expectations.append(step)
+            ending = Ending.FAILED_STEP if step.result is Result.FAILED else Ending.INCOMPLETE
+            return ending, f"{line}: {error.message}"
+        case PlancError():
+            if isinstance(error, BuildFailed):
+                summary.reasons.append(Reason(kind=ResultKind.BUILD_FAILED, text=error.message))
+            message = error.message if where is None else f"{where}: {error.message}"
+            return Ending.ERROR, "\n".join(part for part in (message, error.help) if part)
+        case Exception():
+            message = "".join(traceback.format_exception_only(error)).strip()
+            return Ending.ERROR, f"planc itself failed: {message}"
+        case _:
+            cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
+            return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__})"
+
+
+def _ended_step(error: PlancError, line: PlanLine) -> ExpectationSummary:
+    """Return the step that ended the scenario as a result, with its line and its error."""
+    unproven = isinstance(error, Inconclusive)
+    kind = next((k for type_, k in _KINDS.items() if isinstance(error, type_)), ResultKind.STEP)
+    raised = error if isinstance(error, UserCodeFailed) else None
+    return ExpectationSummary(
+        line=str(line),
+        text=line.text,
+        result=Result.INCONCLUSIVE if unproven else Result.FAILED,
+        concern=Concern.LIVENESS if isinstance(error, WaitTimedOut) else Concern.STEP,
+        kind=kind,
+        symptom=raised.exception if raised else "",
+        data={"function": raised.reference} if raised else {},
+        measured=error.message,
+        evidence=[error.help] if error.help else [],
+        examples=examples_in(error),
+    )
+
+
+def _over_budget(error: OverBudget, declaration: ScenarioDeclaration) -> ExpectationSummary:
+    """Return a livelock or a message storm as the violation of an implicit expectation."""
+    return ExpectationSummary(
+        line=str(locate_scenario(declaration)),
+        text=WITHIN_BUDGET,
+        result=Result.FAILED,
+        concern=Concern.LIVENESS,
+        kind=ResultKind.RUNAWAY,
+        measured=_short_paths(error.message),
+        wanted=f"no livelock, message storm or unbounded allocation; {error.help}",
+        evidence=[_short_paths(line) for line in error.evidence],
+        data=error.data | {"line": _short_paths(str(error.data["line"]))},
+    )
+
+
+def _short_paths(text: str) -> str:
+    """Make the paths in a text relative to the working directory or to the installed packages."""
+    return re.sub(rf"\S*/(site|dist)-packages/|(?<!\S){re.escape(os.getcwd())}/", "", text)
+
+
+def _body_location(error: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
+    """Return the line of the scenario body that an exception passed through."""
+    code = declaration.body.__code__
+    for frame, line in traceback.walk_tb(error.__traceback__):
+        if frame.f_code is code:
+            return SourceLocation(code.co_filename, line)
+    # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
+    cause = error.__cause__ or error.__context__
+    return None if cause is None else _body_location(cause, declaration)

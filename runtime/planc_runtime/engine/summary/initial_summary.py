@@ -1,0 +1,59 @@
+"""The summary that a scenario has before it starts, which a killed run leaves behind."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from planc_runtime.engine import replay_command
+from planc_runtime.engine.nodes.template_rendering import plain, render_template
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.sourcemap import locate, statements_of
+from planc_runtime.results.summary import (
+    ScenarioSummary,
+    StatementSummary,
+)
+
+
+def initial_summary(
+    declaration: ScenarioDeclaration, parameters: Mapping[str, Any], options: Options, test: Test
+) -> ScenarioSummary:
+    """Return the summary of a scenario that is about to start."""
+    plan = declaration.plan
+    seeds = (options.seed, declaration.seed, plan.seed, 0)
+    seed = next(seed for seed in seeds if seed is not None) + test.repeat
+    scope = Scope(dict(parameters))
+    summary = ScenarioSummary(
+        plan=plan.key,
+        plan_title=plan.title,
+        about=plan.about,
+        source=plan.source,
+        title=render_template(declaration.title, scope),
+        test=test.name,
+        params={name: plain(value, scope) for name, value in parameters.items()},
+        units=dict(declaration.units),
+        line=str(locate(declaration.location, plan.source)) if declaration.location else "",
+        backend=options.backend,
+        seed=seed,
+        simulator=replay_command.simulator_version(declaration, options),
+        planted=options.plant,
+        control=options.control,
+        repeat=test.repeat,
+        owner=plan.owner,
+        severity=declaration.severity or plan.severity,
+        tags=list(dict.fromkeys([*plan.tags, *declaration.tags])),
+        covers=list(declaration.covers),
+        catches=list(declaration.catches),
+        known_bug=declaration.xfail,
+    )
+    code = declaration.body.__code__
+    location = SourceLocation(code.co_filename, code.co_firstlineno)
+    summary.statements = [
+        StatementSummary(line=str(line), text=line.text)
+        for line in statements_of(location, plan.source)
+    ]
+    summary.replay = replay_command.command(summary, options.stretch, options.allow_hosts)
+    return summary

@@ -1,0 +1,285 @@
+"""Completion of a run's summary with its verdict, the explanation and the facts of the run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import inf
+
+from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
+from planc_runtime.engine.clients.second_logins import SecondLogins
+from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
+from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.summary.early_endings import record_skip
+from planc_runtime.engine.summary.verdict_text import explain_results, refusal
+from planc_runtime.engine.summary.violation_log_lines import lines_near
+from planc_runtime.engine.verdicts.http_warnings import status_remarks
+from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
+from planc_runtime.engine.verdicts.load_errors import (
+    count_errors,
+    count_turned_away,
+    failed_commands,
+)
+from planc_runtime.engine.verdicts.replaced_pods import untested_replacements
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.backend import (
+    HasRemarks,
+    HasWeakerModes,
+    ReportsBreakage,
+    ReportsUnsupported,
+)
+from planc_runtime.interfaces.external_nodes import HasOtherLogs
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.results.summary import (
+    ExpectationSummary,
+    NodeSummary,
+    OmissionSummary,
+    Reason,
+    ScenarioVerdict,
+    StatementSummary,
+    WorkloadSummary,
+)
+from planc_runtime.results.verdict_rule import JUDGED, Ending, set_verdict, verdict_of
+from planc_runtime.workloads import LoadStats
+from planc_vocabulary.result_kinds import ResultKind
+
+NO_UNEXPECTED_EXIT = "no node ends by itself"
+"""The implicit expectation of every scenario. Stored results identify it by this text."""
+_EXPLAINED = 3
+"""The number of violations for which the logs are searched."""
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioOutcome:
+    """Builder of the verdict and the summary at the end of a run."""
+
+    config: ScenarioConfig
+    topology: Topology
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    exits: UnexpectedExits
+    observer: Observer
+    inconclusive: InconclusiveReasons
+    second_logins: SecondLogins
+
+    def conclude(self, unreached: Sequence[Reason] = ()) -> None:
+        """Complete the results and the reasons, and store the verdict with its explanation."""
+        summary, notes = self.recorder.summary, self.recorder.notes
+        if notes.ending is not Ending.INTERRUPTED and (void := self._ending_of_backend()):
+            notes.ending, because = void
+            set_verdict(summary, notes.ending, because)
+            return
+        self.observer.check_exits()
+        ending = Ending.COMPLETED if notes.ending is Ending.UNDECIDED else notes.ending
+        if verdict_of([each.result for each in summary.expectations], (), ending) not in JUDGED:
+            return
+        if ending is Ending.UNSUPPORTED:
+            # A later step that this backend cannot execute does not undo a failure.
+            summary.remarks.append(f"the rest was skipped: {summary.because}")
+            summary.skip = None
+        self._fail_unexpected_exits()
+        summary.reasons += self._reasons(unreached)
+        failed = [e for e in summary.expectations if e.result is Result.FAILED]
+        step_failed = ending is Ending.FAILED_STEP
+        # The step that ended the run explains the verdict, unless a worse result has decided it.
+        is_explained = step_failed or (ending is Ending.INCOMPLETE and not failed)
+        because = summary.because if is_explained else explain_results(summary)
+        notes.ending = ending
+        set_verdict(summary, ending, because)
+        self._explain(failed, step_failed=step_failed)
+
+    def _ending_of_backend(self) -> tuple[Ending, str] | None:
+        """Return the ending and its text if the backend has made the results void."""
+        world = self.topology.world
+        if isinstance(world, ReportsBreakage) and (lost := world.broken):
+            # Nodes that were lost with the backend have not failed.
+            return Ending.ERROR, lost
+        if isinstance(world, ReportsUnsupported) and world.refused:
+            because = refusal(world.refused[0])
+            record_skip(self.recorder.summary, world.refused[0], because)
+            return Ending.REFUSED, because
+        return None
+
+    def _reasons(self, unreached: Sequence[Reason]) -> list[Reason]:
+        cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
+        found = (
+            *self.inconclusive.reasons(),
+            *self.second_logins.reasons(),
+            *unreached,
+            *cut_short,
+        )
+        return list({(each.kind, str(each)): each for each in found}.values())
+
+    def _explain(self, failed: list[ExpectationSummary], *, step_failed: bool) -> None:
+        """Add the exits, faults, probes and log lines that help to understand the verdict."""
+        summary = self.recorder.summary
+        self._mention_expected_exits()
+        self._mention_faults(step_failed=step_failed)
+        self._mention_rejected_load()
+        if summary.verdict is ScenarioVerdict.FAILED:
+            for node in (each for each in self.topology.nodes() if each.failed_probe):
+                summary.because += f"\n{node.name} was not ready: {node.failed_probe}"
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            self._mention_logs(failed)
+
+    def _mention_logs(self, failed: list[ExpectationSummary]) -> None:
+        """Add the errors that the nodes logged, and their log lines about each violation."""
+        # Imported late, because a run that passes does not need it.
+        from planc_runtime.checkers.logged_errors import summarize_errors
+
+        summary, folder = self.recorder.summary, self.config.folder
+        times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
+        logs = [
+            Log(node.name, node.save_log(), times.get(node.log_path.name, LogSizes()))
+            for node in self.topology.nodes()
+        ]
+        ready = self.phases.ready_at
+        since = min((each.record.start for each in self.faults.all), default=ready)
+        errors = self.config.errors.ranked(self._settled_at)
+        got_errors = any(e.examples for e in failed) or not all(e.is_routine for e in errors)
+        summary.logged = summarize_errors(
+            logs,
+            self.config.root,
+            ready=round(ready, 6),
+            since=since,
+            healed=self._settled_at,
+            any_line=got_errors and bool(self.faults.all),
+            accepted=self.oplog.server_errors.accepted([x for e in failed for x in e.examples]),
+            unaccepted=self.oplog.server_errors.unaccepted,
+        )
+        operations, faults = (
+            self.oplog.history.operations,
+            [each.record for each in self.faults.all],
+        )
+        for failure in [each for each in failed if each.kind is not ResultKind.UNEXPECTED_EXIT][
+            :_EXPLAINED
+        ]:
+            failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
+
+    @property
+    def _settled_at(self) -> float:
+        """The time after which an error has outlasted the faults."""
+        ends = (each.record.end or each.record.start for each in self.faults.all)
+        return max(ends, default=-inf) + WINDOW_MARGIN
+
+    def _fail_unexpected_exits(self) -> None:
+        """Add a failed expectation for each node that exited without a cause in the plan."""
+        line = str(locate_scenario(self.config.declaration))
+        exit_failures = [
+            ExpectationSummary(
+                line=line,
+                text=NO_UNEXPECTED_EXIT,
+                result=Result.FAILED,
+                kind=ResultKind.UNEXPECTED_EXIT,
+                symptom=exited.symptom,
+                measured=f"{exited.node} {exited.description}",
+                wanted="no node exits, unless the scenario or the service is `mortal`",
+                evidence=[f"the last lines of {exited.log}:", *exited.last]
+                if exited.last
+                else [f"{exited.log} is empty"],
+            )
+            for exited in self.exits.all
+            if not exited.cause
+        ]
+        self.recorder.summary.expectations[:0] = exit_failures
+
+    def _mention_expected_exits(self) -> None:
+        """List the exits that the plan caused or allowed, if the scenario did not pass."""
+        if self.recorder.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            for exited in self.exits.all:
+                if exited.cause:
+                    self.recorder.summary.because += f"\n{exited}"
+
+    def _mention_faults(self, *, step_failed: bool) -> None:
+        """Name the fault before a failed step, and the faults that the plan allows to be idle."""
+        summary, faults = self.recorder.summary, self.faults.all
+        # The line of a stack's shared recovery check does not show which fault it followed.
+        is_stack = any(node.service.compose for node in self.topology.nodes())
+        if step_failed and faults and (is_stack or len({e.record.line for e in faults}) > 1):
+            last = faults[-1].record
+            summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
+        if self.config.declaration.idle_faults:
+            summary.idle_faults = [
+                StatementSummary(line=each.line, text=each.name)
+                for each in self.inconclusive.ineffective_faults()
+            ]
+            if not any(each.kind is ResultKind.FAULT_WITHOUT_EFFECT for each in summary.reasons):
+                idle = ", ".join(f"`{each.text}`" for each in summary.idle_faults)
+                # The terminal shows only the first remarks.
+                summary.remarks[:0] = [f"no effect, as allowed: {idle}"] if idle else []
+
+    def _mention_rejected_load(self) -> None:
+        """Name the responses of a workload without any success, unless the verdict does."""
+        summary = self.recorder.summary
+        described = self.inconclusive.rejected_load.descriptions()
+        summary.remarks[:0] = [text for text in described if text not in summary.because]
+
+    def fill_in(self) -> None:
+        """Complete the summary with the run's duration, faults, workloads and nodes."""
+        summary = self.recorder.summary
+        self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
+        self.recorder.notes.errors = count_errors(self.oplog, self.faults)
+        if self.topology.world.real_time and not self.topology.key_suffix:
+            # Imported late, because a simulation does not need it.
+            from planc_runtime.engine.verdicts.leftover_data import began_with_data
+
+            self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
+        summary.remarks += self.recorder.notes.remarks
+        summary.errors = self.config.errors.ranked(self._settled_at)
+        summary.duration = self.phases.now()
+        summary.faults = [error.record for error in self.faults.all]
+        summary.killed_nodes = [e.machine for e in self.topology.nodes() if e.had_forced_stop]
+        summary.exits = [each.summary() for each in self.exits.all]
+        for workload in dict.fromkeys(self.phases.workloads):
+            summary.remarks += status_remarks(workload, self.oplog.history.operations)
+            summary.remarks += failed_commands(workload, self.oplog.history.operations)
+        summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
+        if isinstance(self.topology.world, HasRemarks):
+            summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
+        world, has_passed = self.topology.world, summary.verdict is ScenarioVerdict.PASSED
+        if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
+            summary.remarks.insert(0, weakness)
+        summary.not_executed = [
+            OmissionSummary(
+                line=str(self.config.line(entry.location)), text=entry.text, reason=entry.reason
+            )
+            for entry in self.recorder.pending.omitted()
+        ]
+        loads = [load for block in self.phases.blocks for load in block.loads]
+        summary.workloads = [_workload(load) for load in loads]
+        summary.nodes = [
+            NodeSummary(
+                name=node.name,
+                service=node.service.name,
+                address=node.placement.address,
+                log=f"logs/{node.save_log().name}",
+            )
+            for node in self.topology.nodes()
+        ]
+        if isinstance(world := self.topology.world, HasOtherLogs):
+            logs = world.other_logs
+            summary.other_logs = [NodeSummary(name=e.name, log=f"logs/{e.path.name}") for e in logs]
+
+
+def _workload(load: LoadStats) -> WorkloadSummary:
+    seconds = load.seconds or 1.0
+    return WorkloadSummary(
+        name=load.name,
+        offered=load.offered / seconds if load.open_loop else None,
+        reached=load.sent / seconds,
+        operations=sum(load.outcomes.values()),
+        ok=load.outcomes[Outcome.OK],
+        fail=load.outcomes[Outcome.FAIL],
+        unknown=load.outcomes[Outcome.UNKNOWN],
+        send_lag_p99=lag_p99(load),
+    )
