@@ -31,7 +31,7 @@ def selected(tmp_path):
 
     def collect(*options):
         output = subprocess.check_output(
-            [sys.executable, "-B", "-m", "pytest", *plugins, "--collect-only", "-q", *options],
+            [sys.executable, "-m", "pytest", *plugins, "--collect-only", "-q", *options],
             cwd=tmp_path,
             env={"PYTHONPATH": str(Path(__file__).parent), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
             text=True,

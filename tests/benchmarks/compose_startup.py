@@ -141,4 +141,5 @@ def _run(folder: Path, *command: str) -> str:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     main()

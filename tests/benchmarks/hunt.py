@@ -121,4 +121,5 @@ def rows(records: list[dict[str, Any]]) -> Iterator[str]:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     main()

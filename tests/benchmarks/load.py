@@ -381,4 +381,5 @@ def row(name: str, turns: list[tuple[Speed, Speed]]) -> str:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     main()

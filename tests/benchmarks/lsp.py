@@ -169,4 +169,5 @@ def _p95(values: list[float]) -> float:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     asyncio.run(main())

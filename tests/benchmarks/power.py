@@ -9,6 +9,7 @@ compares the median CPU times. Quote the shares, because the times depend on the
 from __future__ import annotations
 
 import argparse
+import os
 import random
 import sys
 import time
@@ -80,4 +81,5 @@ def timed(action: Callable[[], Any]) -> float:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     main()

@@ -9,6 +9,7 @@ The sides alternate, and medians are compared.
 from __future__ import annotations
 
 import argparse
+import os
 import statistics
 import tempfile
 from collections.abc import Callable
@@ -85,4 +86,5 @@ def _apart(what: Callable[[Path], T]) -> T:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     main()

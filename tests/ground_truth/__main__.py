@@ -11,6 +11,7 @@ Exits with 1 if a verdict is wrong.
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 import tempfile
 from collections import Counter
@@ -73,4 +74,5 @@ def main() -> int:
 
 
 if __name__ == "__main__":
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # Users have bytecode caches.
     sys.exit(main())

@@ -129,10 +129,7 @@ def storm(mode: str, moment: float, folder: Path, *, early: bool) -> tuple[int, 
     (project / "plans/storm.plan").write_text(PLAN.format(faults=faults))
     places, files = _places(), _files(folder)
     word = uuid.uuid4().hex
-    environment = {
-        **os.environ, MARK: word, network_mode.VARIABLE: mode, "TMPDIR": str(temporary),
-        "PYTHONDONTWRITEBYTECODE": "1",
-    }  # fmt: skip
+    environment = {**os.environ, MARK: word, network_mode.VARIABLE: mode, "TMPDIR": str(temporary)}
     run = subprocess.Popen(
         [sys.executable, "-m", "planc", "run", "plans", "--on", "local", "--no-coverage"],
         cwd=project, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
@@ -177,10 +174,10 @@ def _places() -> set[str]:
 
 
 def _files(folder: Path) -> set[str]:
-    """Return the files that a run left outside its reports, modules and cache."""
+    """Return the files that a run left outside its reports, modules and caches."""
     own = ("project/reports", "project/generated", "project/.planc", "project/.pytest_cache")
     found = (path.relative_to(folder).as_posix() for path in folder.rglob("*"))
-    return {path for path in found if not path.startswith(own)}
+    return {path for path in found if not path.startswith(own) and "__pycache__" not in path}
 
 
 def _kill(pid: int) -> None:

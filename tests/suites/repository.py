@@ -74,12 +74,10 @@ class Repository:
     def start(
         self, module: str, *arguments: str, cwd: str = ".", addopts: str = ""
     ) -> subprocess.CompletedProcess[str]:
-        # Users have bytecode, which can be stale too.
-        environment = {k: v for k, v in os.environ.items() if k != "PYTHONDONTWRITEBYTECODE"}
         return subprocess.run(
             [sys.executable, "-m", module, *arguments],
             cwd=self.root / cwd,
-            env=environment | {"PYTEST_ADDOPTS": f"{_SLOW_PLUGINS} {addopts}"},
+            env=os.environ | {"PYTEST_ADDOPTS": f"{_SLOW_PLUGINS} {addopts}"},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
