@@ -5,6 +5,9 @@ PYTHON ?= python3
 VENV   ?= .venv
 BIN    := $(VENV)/bin
 
+# Every target runs as it does for users, whose Python writes bytecode.
+unexport PYTHONDONTWRITEBYTECODE
+
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # uv installs in seconds. pip takes a minute or more, and is the fallback if uv or its index is missing.
 # Bytecode is compiled once here, because nodes and other processes may be unable to write it.
@@ -31,7 +34,8 @@ suite: $(VENV)/.for-suite
 	$(BIN)/planc run plans/$(NAME) --on $(ON)
 
 # Three workers suit two cores, because the slow tests mostly wait for real servers and real time.
-PYTEST := pytest -n 3 --dist worksteal --durations 10 -rfER $(TESTS)
+WORKERS := 3
+PYTEST := pytest -n $(WORKERS) --dist worksteal --durations 10 -rfER $(TESTS)
 FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 
@@ -42,7 +46,6 @@ test test-slow test-all: bytecode
 	$(BIN)/python -m $(PYTEST) $(SELECTION)
 
 # The sources and pytest's plug-ins are compiled once, and not by each process that a test starts.
-unexport PYTHONDONTWRITEBYTECODE
 bytecode: $(VENV)/.for-test
 	$(BIN)/python -m compileall -q -j 0 compiler grammar runtime
 

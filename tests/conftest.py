@@ -14,7 +14,7 @@ from hypothesis import HealthCheck, settings
 
 from planc_vocabulary.platform_support import host_system
 from planc_vocabulary.startup_tuning import postpone_collections, resume_collections
-from support import fast_selection, host_overload, portable_tests, sampling
+from support import fast_selection, host_overload, phases, portable_tests, sampling, timeouts
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -45,6 +45,7 @@ OURS_ALONE = (
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     pluginmanager.register(sampling)
     pluginmanager.register(fast_selection)
+    pluginmanager.register(phases)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -60,11 +61,15 @@ def pytest_configure(config: pytest.Config) -> None:
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         # A shell ignores SIGINT in background jobs, so tests that send Ctrl-C would hang.
         signal.signal(signal.SIGINT, signal.default_int_handler)
+    # Users have bytecode caches, and a fault or a stale cache can show a bug only if they exist.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
     # .ci/interpreters runs some tests without the extra `test`.
     if config.pluginmanager.hasplugin("rerunfailures"):
         config.pluginmanager.register(host_overload)
+    if config.pluginmanager.hasplugin("timeout"):
+        config.pluginmanager.register(timeouts)
 
 
 def pytest_collectstart(collector: pytest.Collector) -> None:
@@ -95,10 +100,10 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def pytest_collection_finish() -> None:
-    """Stop writing bytecode, because tests write modules.
+    """Stop writing bytecode in this process, because tests write modules and import them here.
 
     If a module is rewritten within a second and keeps its length, Python would use the stale
-    bytecode.
+    bytecode. The programs that a test starts do write bytecode.
     """
     from planc_runtime.report.html import compile_templates
 
@@ -109,9 +114,8 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(scope="session", autouse=True)
 def processes_of_tests() -> Iterator[None]:
-    """Speed up child processes: they read bytecode without writing it, and load fewer plug-ins."""
+    """Speed up child processes: they load fewer plug-ins."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("PYTHONDONTWRITEBYTECODE", "1")
         patch.setenv("PYTEST_ADDOPTS", " ".join(f"-p no:{name}" for name in OURS_ALONE))
         yield
 

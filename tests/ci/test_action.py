@@ -14,7 +14,7 @@ from tests.support.schemas import require_sarif
 from .conftest import ROOT, commit, git
 from .workflow import ACTION, Action
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 RUNS = {step["id"]: step["run"] for step in ACTION["runs"]["steps"] if "run" in step}
 

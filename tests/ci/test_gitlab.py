@@ -13,7 +13,7 @@ from tests.support.schemas import require_gitlab
 from .conftest import ROOT, commit, git
 from .workflow import GITLAB, run_job
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 TEMPLATE = ROOT / "docs/ci/planc.gitlab-ci.yml"
 REPORT = "gl-code-quality-report.json"

@@ -14,7 +14,7 @@ import yaml
 
 from .conftest import ROOT, commit, environment, git, make_repository
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 HOOKS = ROOT / ".pre-commit-hooks.yaml"
 IDS = [hook["id"] for hook in yaml.safe_load(HOOKS.read_text())]

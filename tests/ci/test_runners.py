@@ -25,7 +25,7 @@ from tests.support.schemas import require_gitlab, require_sarif
 
 from .conftest import ROOT, commit, environment, git
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 RUNNERS = Path(__file__).parent / "runners"
 ACT = RUNNERS / "bin/act"

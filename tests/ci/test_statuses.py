@@ -13,7 +13,7 @@ import yaml
 from .conftest import ROOT, environment
 from .workflow import GITLAB, Action, run_job
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 GUIDE = {
     title: yaml.safe_load(text)

@@ -254,6 +254,7 @@ def test_a_run_that_is_stopped(project: Path, planc: Planc, who: str, name: str)
 
 
 @pytest.mark.process
+@pytest.mark.realtime
 def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
     add(project, STOPPED.replace("wait 10ms", 'python "stopping:wait"()'))
     (project / "plans/stopping.py").write_text(

@@ -70,6 +70,7 @@ def test_watch_is_restricted_to_the_named_tests(project: Path) -> None:
 
 
 @pytest.mark.process
+@pytest.mark.realtime
 def test_watch_reruns_edits_reports_errors_and_stops(project: Path) -> None:
     plan = project / "plans/small.plan"
     command = [sys.executable, "-m", "planc", "run", "--watch"]

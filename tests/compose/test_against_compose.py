@@ -8,7 +8,7 @@ import pytest
 from tests.compose.generated_projects import VARIABLES, ProjectGenerator
 from tests.support.compose_oracle import REJECTED, both_readings, write_files
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 
 def service(*lines: str, top: str = "") -> dict[str, str]:

@@ -28,6 +28,14 @@ STORIES = {
 }
 SLOW = {"docs/mutation.md"}
 """The tutorial runs `planc mutate` too."""
+SIMULATED = {
+    "docs/how-to/read-a-report.md",
+    "docs/how-to/use-in-ci.md",
+    "docs/mutation.md",
+    "docs/reference/faults.md",
+}
+"""Pages that run scenarios, but only on the simulator."""
+MARKS = ((pytest.mark.nightly, SLOW), (pytest.mark.deterministic, SIMULATED))
 ON_CLUSTER = {"docs/how-to/test-on-kubernetes.md"}
 """Pages that tests/kubernetes runs, because they must reach no cluster other than its own."""
 SCHEMAS = {"workflow": "vendor.github-workflows", ".gitlab-ci.yml": "vendor.gitlab-ci"}
@@ -43,7 +51,7 @@ def test_block(block: Block) -> None:
 @pytest.mark.parametrize(
     "page",
     [
-        pytest.param(each, marks=[pytest.mark.nightly] if each in SLOW else [])
+        pytest.param(each, marks=[mark for mark, marked in MARKS if each in marked])
         for each in STORIES
         if each not in ON_CLUSTER
     ],
@@ -64,6 +72,7 @@ def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     [block for block in BLOCKS if any(part in block.title for part in SCHEMAS)],
     ids=lambda block: block.place,
 )
+@pytest.mark.deterministic
 def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     file = tmp_path / "ci.yml"
     file.write_text(block.text, "utf-8")

@@ -16,7 +16,7 @@ from planc_vocabulary.additions import Added
 
 from .conftest import NAMED, UNNAMED, Project
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 USER_CODE = """import socket, sys, urllib.request
 

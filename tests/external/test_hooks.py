@@ -18,7 +18,7 @@ from planc_runtime.engine.probes import hook_runner
 
 from .conftest import NAMED, SERVER, UNNAMED, Project
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 UNDONE = ["POST maintenance", "DELETE maintenance"]
 

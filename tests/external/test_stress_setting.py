@@ -2,7 +2,7 @@
 
 import pytest
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 
 @pytest.mark.parametrize(("setting", "runs"), [("", 1), ("stress on", 2)])

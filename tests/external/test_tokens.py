@@ -11,7 +11,7 @@ from planc_runtime.engine.verdicts import rejected_load
 from .conftest import Project
 from .server import BASIC, TOKEN
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 BEARER = 'header Authorization "Bearer {env.API_TOKEN}"'
 FAULT = "inject maintenance into n1"

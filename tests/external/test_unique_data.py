@@ -6,7 +6,7 @@ import pytest
 
 from .conftest import Project
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 
 def keyless(mix: str, *operations: str) -> str:

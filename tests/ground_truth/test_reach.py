@@ -272,6 +272,7 @@ def test_a_client_returns_only_to_a_node_that_is_ready(tmp_path):
 
 
 @pytest.mark.parametrize("processes", [1, 2])
+@pytest.mark.realtime
 def test_the_clients_of_real_processes_return(tmp_path, processes):
     load = f"clients 4\n processes {processes}\n mix page 100%"
     body = """stress off

@@ -53,6 +53,8 @@ def grid():
             continue
         for behaviour in family.behaviours:
             marks = [] if (name, behaviour) in in_ci else [pytest.mark.nightly]
+            if family.backend != "sim":
+                marks.append(pytest.mark.realtime)
             yield pytest.param(family, behaviour, id=f"{name}/{behaviour}", marks=marks)
 
 

@@ -1,4 +1,4 @@
-"""The fixed sample of the ground-truth suite that CI runs, and completeness checks of the suite."""
+"""Every family of the ground truth with a fixed seed, and completeness checks of the suite."""
 
 import pytest
 
@@ -17,7 +17,6 @@ pytestmark = pytest.mark.process
 SEED, SHAPES = 0, 2
 LARGE = {"isolation", "register", "replicated", "sequential", "windows"}
 """The families with so many behaviours that CI has time for only one shape of each."""
-NIGHTLY = {"stream-edge-cases"}
 MOST_INCONCLUSIVE = 1 / 3
 """The largest share of broken expectations that may be inconclusive instead of failed."""
 
@@ -39,11 +38,10 @@ def comparisons(family, behaviour, project, whole):
 @pytest.mark.parametrize(
     "family",
     [
-        pytest.param(family, id=name, marks=[pytest.mark.nightly] if name in NIGHTLY else [])
+        pytest.param(family, id=name, marks=[] if family.backend == "sim" else pytest.mark.realtime)
         for name, family in FAMILIES.items()
     ],
 )
-@pytest.mark.sampled(18)
 def test_no_verdict_contradicts_the_truth(family, whole, tmp_path):
     # One defect of each family always runs whole, which tries an expectation by itself.
     first = next((name for name, each in family.behaviours.items() if each.breaks), None)

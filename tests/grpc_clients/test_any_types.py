@@ -23,7 +23,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from support.web import connected
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 FILES = {
     "all.proto": 'import "box.proto"; import "own.proto"; import "google/type/money.proto";',
     "own.proto": "package shop; message Own { string reason = 1; }",

@@ -33,7 +33,7 @@ from planc_vocabulary.grpc.schema import find_method
 from planc_vocabulary.grpc.statuses import STATUSES
 from support.grpc_servers import CODES, core_server, go_server, probe_proto
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 OK, FAIL, UNKNOWN = Outcome.OK, Outcome.FAIL, Outcome.UNKNOWN
 ON_GO = [pytest.mark.system, pytest.mark.nightly]
 

@@ -21,7 +21,7 @@ from planc.hunt.trial_executor import local_executor
 from planc.project.project import Project
 from planc.syntax import nodes as n
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 NODE = """
 import asyncio, json, os, time

@@ -14,7 +14,8 @@ from planc_runtime.kubernetes.settings import OPT_IN_LABEL
 from support.kubernetes import NODES, KubernetesCluster
 from support.kubernetes_runs import ROOT, run_planc
 
-pytestmark = pytest.mark.system
+# The first test waits for the installation of the cluster, and some run for many minutes.
+pytestmark = [pytest.mark.system, pytest.mark.timeout(3600)]
 
 SUITE = ROOT / "plans" / "kubernetes"
 TITLES = re.findall(r'^scenario "(.*)"', (SUITE / "etcd.plan").read_text(), re.MULTILINE)

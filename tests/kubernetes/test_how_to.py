@@ -13,7 +13,8 @@ from support.documents.blocks import pages
 from support.kubernetes import KubernetesCluster
 from support.kubernetes_runs import run_planc
 
-pytestmark = pytest.mark.system
+# The first test waits for the installation of the cluster, and some run for many minutes.
+pytestmark = [pytest.mark.system, pytest.mark.timeout(3600)]
 
 BLOCKS = pages()["docs/how-to/test-on-kubernetes.md"]
 

@@ -140,7 +140,11 @@ def test_the_timeline_tells_a_completed_job_from_a_crash(project: Project) -> No
     ("on", "expected"),
     [
         ("sim", []),
-        pytest.param("local", ["waiting for db1 to be ready"], marks=pytest.mark.process),
+        pytest.param(
+            "local",
+            ["waiting for db1 to be ready"],
+            marks=[pytest.mark.process, pytest.mark.realtime],
+        ),
     ],
 )
 def test_a_slow_start_names_the_awaited_nodes_once(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 FOLDER = Path(__file__).parents[2] / "grammar" / "editors" / "vscode"
 INSTALLED = (FOLDER / "node_modules" / "@vscode" / "vsce").is_dir()

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 ROOT = Path(__file__).resolve().parents[2]
 PACKAGES = (
@@ -168,6 +168,7 @@ def test_a_consumers_type_error_is_found(installed: Installed) -> None:
 
 
 @pytest.mark.nightly
+@pytest.mark.realtime
 def test_an_ordinary_user_runs_the_postgres_starter(wheel: Path) -> None:
     if os.geteuid() != 0 or not any(Path("/usr/lib/postgresql").glob("*/bin/postgres")):
         pytest.skip("it needs PostgreSQL, and root to change the user")

@@ -100,6 +100,7 @@ def test_a_healthy_real_system_passes(plan: str, scenario: str, tmp_path: Path) 
 
 
 @pytest.mark.parametrize(("plan", "scenario", "bug", "verdict"), ON_SIM)
+@pytest.mark.deterministic
 def test_a_simulated_system_gets_its_verdict(
     plan: str, scenario: str, bug: str | None, verdict: str, tmp_path: Path
 ) -> None:

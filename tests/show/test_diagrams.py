@@ -192,6 +192,7 @@ def diagrams(pictures: Diagrams) -> list[str]:
 
 @pytest.mark.nightly
 @pytest.mark.system
+@pytest.mark.deterministic
 def test_mermaid_reads_every_diagram(drawn: Diagrams, mermaid: Parse) -> None:
     wanted = diagrams(drawn)
     for path in SHOWN:
@@ -235,6 +236,7 @@ def hostile(tmp_path: Path) -> Diagrams:
 
 
 @pytest.mark.system
+@pytest.mark.deterministic
 def test_an_untrusted_title_is_escaped_in_mermaid(hostile: Diagrams, mermaid: Parse) -> None:
     found = diagrams(hostile)
 
@@ -321,6 +323,7 @@ def test_times_are_written_as_times_of_day() -> None:
 
 @pytest.mark.nightly
 @pytest.mark.system
+@pytest.mark.deterministic
 def test_a_multi_day_timeline_uses_dates(mermaid: Parse) -> None:
     bars = [Bar("load", "run", 0.0, 108_000.0), Bar("fault", "crash n1", 90_000.0, 97_200.0)]
     long = Timeline("two days", 1, bars)

@@ -31,6 +31,7 @@ def test_the_stamp_matches_the_grammar() -> None:
 
 
 @pytest.mark.system
+@pytest.mark.deterministic
 def test_tree_sitter_generates_the_committed_parser(tmp_path: Path) -> None:
     if shutil.which("tree-sitter") is None:
         pytest.skip("tree-sitter is not installed")

@@ -18,7 +18,7 @@ from planc.syntax.token_recorder import read_tokens
 from planc_grammar.editors.generated_files import TEXTMATE
 from planc_grammar.terminal_sets import SOFT_NAMES
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 ROOT = Path(__file__).parents[3]
 FOLDER = ROOT / "tests/grammar/textmate"

@@ -19,7 +19,7 @@ from planc_grammar.reference import read_pages
 
 from .conftest import Parse, wrong
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 ROOT = Path(__file__).parents[3]
 SAMPLES = sorted((ROOT / "tests/syntax").glob("everything*.plan.txt"))

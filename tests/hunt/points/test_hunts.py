@@ -132,6 +132,7 @@ scenario "exit" {
 """
 
 
+@pytest.mark.realtime
 def test_after_a_fault_at_a_step_nothing_waits_for_a_real_node_that_has_exited(
     planc: Planc,
 ) -> None:
@@ -146,6 +147,7 @@ def test_after_a_fault_at_a_step_nothing_waits_for_a_real_node_that_has_exited(
 
 
 @NIGHTLY
+@pytest.mark.realtime
 def test_a_correct_service_passes_its_first_start_on_real_processes(planc: Planc) -> None:
     done = planc(*HUNT, "--points", "--on", "local")
 

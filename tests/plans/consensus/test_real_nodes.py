@@ -15,7 +15,7 @@ import httpx
 import pytest
 from raft_kv.server import main
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 PORT = 8790
 

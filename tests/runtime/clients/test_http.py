@@ -19,6 +19,8 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 
+pytestmark = pytest.mark.realtime
+
 Answer = Callable[[bytes], bytes | None]
 
 

@@ -16,6 +16,8 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
+pytestmark = pytest.mark.realtime
+
 
 async def ask(spec: ClientSpec, *args: Any, port: int = 1) -> Reply:
     endpoint = Endpoint("n1", "127.0.0.1", port)

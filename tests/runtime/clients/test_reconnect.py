@@ -6,9 +6,13 @@ import asyncio
 import random
 import time
 
+import pytest
+
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, connect
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+
+pytestmark = pytest.mark.realtime
 
 
 def test_an_idle_connection_closed_by_the_server_is_reopened() -> None:

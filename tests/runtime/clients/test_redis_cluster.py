@@ -30,7 +30,7 @@ from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 ANY = OperationSpec(
     "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]

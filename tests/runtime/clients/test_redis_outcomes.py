@@ -19,7 +19,7 @@ from planc_runtime.clients.redis_slots import key_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 ANY = OperationSpec(
     "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]

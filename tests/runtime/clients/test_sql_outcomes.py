@@ -21,7 +21,7 @@ from planc_runtime.clients.spec import Queries, Scope, Statement
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 
 @dataclass(frozen=True)

@@ -27,6 +27,8 @@ from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.interfaces.operation_outcome import Outcome
 from support.web import client_spec, connected, served
 
+pytestmark = pytest.mark.realtime
+
 TEXT, JSON, WORD = planc.var("text"), planc.var("json"), planc.var("word")
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from planc_runtime.pytest_plugin.exclusive_lock import host_lock
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 NOTE = """
 from pathlib import Path

@@ -36,7 +36,6 @@ pytestmark = [
         CHROMIUM is None and not REQUIRED,
         reason="there is no Chromium: apt-get install chromium",
     ),
-    pytest.mark.xdist_group("browser"),
 ]
 
 

@@ -9,6 +9,8 @@ import pytest
 
 from planc_runtime.workloads.precise_timer import PreciseTimer
 
+pytestmark = pytest.mark.realtime
+
 
 @pytest.mark.parametrize("kernels_own", [True, False])
 def test_it_fires_at_each_time_and_not_before(

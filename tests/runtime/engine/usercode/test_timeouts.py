@@ -16,7 +16,7 @@ from planc_runtime.faults import injector
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.results.summary import ScenarioVerdict
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 MODULE = """
 import asyncio, contextlib, os, threading, time
