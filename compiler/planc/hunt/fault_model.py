@@ -14,6 +14,7 @@ from typing import Any
 from planc import model as m
 from planc.errors import UsageError, suggestion
 from planc.model.scenario_facts import suites_of
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.hunt_faults import (
     DELAY_KINDS,
@@ -95,6 +96,15 @@ class FaultModel:
     """The aliases that stay on a node, each with the index of that node."""
     is_stock: bool = False
     """Whether it is a third party's server, whose own bugs the project cannot fix."""
+    display_names: tuple[str, ...] = ()
+    """The names of `nodes` in the results of a scenario that has several clusters."""
+
+    def spelling_of(self, recorded: str) -> str | None:
+        """Return the entry of `nodes` for a name in a run's results, if the node is one of them."""
+        if recorded in self.nodes:
+            return recorded
+        # The lengths differ only in a variant of a scenario's only cluster.
+        return dict(zip(self.display_names, self.nodes, strict=False)).get(recorded)
 
     def with_kind(self, kind: str, *, alone: bool = False) -> FaultModel:
         """Return the model for a trial with an unclaimed fault. A power cut may hit all nodes."""
@@ -166,9 +176,11 @@ def build_fault_models(
         declared = [each.tolerates for each in services if each.tolerates]
         limits = [each.down for each in declared if each.down is not None]
         down = config.get("down")
+        tag = ClusterTag(cluster.name, is_displayed=True)
         model = FaultModel(
             cluster=cluster.name,
             nodes=nodes[cluster.name],
+            display_names=tuple(map(tag.display_name, cluster.node_names)),
             roles=tuple(dict.fromkeys(role for each in services for role in each.role_names())),
             tolerated=tolerated if cluster.counted else FaultKinds(),
             configured_max_down=min(limits, default=None) if down is None else down,

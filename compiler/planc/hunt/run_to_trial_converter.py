@@ -46,7 +46,8 @@ def trial_from_run(
             continue
         path = f"<fault {len(schedule)}>"
         sources[path] = f'plan "recorded"\nscenario "recorded" {{\n  {fault.name}\n}}\n'
-        statement = _with_fixed_targets(_parse_statement(sources[path], path), fault.targets)
+        targets = [_spelling(base, each) for each in fault.targets]
+        statement = _with_fixed_targets(_parse_statement(sources[path], path), targets)
         if isinstance(statement, n.Fault) and statement.every is None:
             statement = with_fields(statement, span=GENERATED, duration=None)
         at = max(1, int((fault.start - load_start) * 1000))
@@ -62,6 +63,11 @@ def trial_from_run(
         planted_bug=planted_bug,
         simulator=summary.simulator or CURRENT,
     )
+
+
+def _spelling(base: BaseScenario, recorded: str) -> str:
+    """Return the name that generated faults use for a node of the run's results."""
+    return next(filter(None, (e.spelling_of(recorded) for e in base.fault_models)), recorded)
 
 
 def _loads(events: Iterable[Event]) -> Iterator[tuple[float, float]]:

@@ -343,7 +343,7 @@ def _excess_down(trial: Trial, faults: Sequence[FaultSummary]) -> int:
         active = (e for e in outages if e.start <= time < (e.end or float("inf")))
         down = {node for each in active for node in each.targets}
         for model in trial.base.fault_models:
-            count = len(down.intersection(model.nodes))
+            count = sum(model.spelling_of(node) is not None for node in down)
             excess = max(excess, count if count > model.max_down else 0)
     return excess
 

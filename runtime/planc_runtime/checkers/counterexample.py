@@ -107,7 +107,7 @@ def _operation_data(operation: Operation, culprit: bool) -> dict[str, Any]:
         "end": None if operation.outcome is Outcome.UNKNOWN else operation.completed,
         "outcome": operation.outcome.value,
         "text": action(operation) if ok else f"{action(operation)} ({operation.outcome.value})",
-        "node": operation.node,
+        "node": operation.display_node,
         "workload": operation.workload,
         "culprit": culprit,
     }

@@ -87,7 +87,8 @@ class Evidence:
             return True
         # What a restarted node acknowledged belongs to its next incarnation.
         return any(
-            _acknowledged(o) <= _end(fault) and not (fault.restarts and o.node in fault.targets)
+            _acknowledged(o) <= _end(fault)
+            and not (fault.restarts and o.display_node in fault.targets)
             for o in self.changes
         )
 

@@ -12,7 +12,7 @@ from planc_runtime.history import History, Outcome
 def without_repeated(history: History) -> History:
     """Return the history without the final reads that a later successful one supersedes."""
     answered = [o for o in history if o.f == "final_read" and o.outcome is Outcome.OK]
-    last = {(canonical(o.key), o.node): o for o in answered}
+    last = {(canonical(o.key), o.display_node): o for o in answered}
     if len(last) == len(answered):
         return history
     superseded = {id(o) for o in answered} - {id(o) for o in last.values()}

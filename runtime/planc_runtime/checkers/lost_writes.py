@@ -292,7 +292,7 @@ def _describe_losses(losses: Sequence[_Loss]) -> list[str]:
     for first, *others in groups.values():
         line = f"but {first.describe_read()}"
         if others:
-            nodes = {loss.read.node for loss in others if loss.read.node}
+            nodes = {loss.read.display_node for loss in others if loss.read.display_node}
             line += f"; so did {len(others):,} more" + (f" on {list_some(nodes)}" if nodes else "")
         lines.append(line)
     return lines

@@ -135,7 +135,7 @@ def _is_answered(operation: Operation) -> bool:
 
 def _read_whole(channel: Channel, reads: Sequence[Operation]) -> None:
     """Record the messages that whole reads return. A message in two reads is not a duplicate."""
-    finals = {read.node: read for read in reads if read.f == "final_read"}
+    finals = {read.display_node: read for read in reads if read.f == "final_read"}
     channel.reads = list(finals.values()) or sorted(reads, key=invocation)[-1:]
     deciding = set(map(id, channel.reads))
     for read in reads:

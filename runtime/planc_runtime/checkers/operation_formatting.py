@@ -152,7 +152,7 @@ def describe_missing(read: Operation, lacking: Iterable[Any], size: int) -> str:
 def _with_timing_and_outcome(description: str, operation: Operation) -> str:
     invoked_at, where = (
         seconds(operation.invoked),
-        f" on {operation.node}" if operation.node else "",
+        f" on {operation.display_node}" if operation.display_node else "",
     )
     if operation.outcome is Outcome.OK and operation.completed is not None:
         when = f"from {invoked_at} to {seconds(operation.completed)} s"

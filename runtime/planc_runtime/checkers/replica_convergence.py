@@ -57,10 +57,12 @@ def _describe_difference(name: Hashable, one: Operation, other: Operation) -> st
     key = value_text(name)
     if not isinstance(held, tuple) or not isinstance(other_value, tuple):
         here, there = value_text(one.value), value_text(other.value)
-        return f"{key} is {here} on {one.node}, but {there} on {other.node}"
-    where = f"{key} differs on {one.node} and {other.node}"
+        return f"{key} is {here} on {one.display_node}, but {there} on {other.display_node}"
+    where = f"{key} differs on {one.display_node} and {other.display_node}"
     missing = ((other, set(held) - set(other_value)), (one, set(other_value) - set(held)))
-    lacks = [f"{read.node} lacks {list_some(elements)}" for read, elements in missing if elements]
+    lacks = [
+        f"{read.display_node} lacks {list_some(elements)}" for read, elements in missing if elements
+    ]
     if lacks:
         return f"{where}: {', '.join(lacks)}"
     pairs = enumerate(zip(held, other_value, strict=False), 1)
@@ -75,13 +77,13 @@ def _last_reads(
     keys: dict[Hashable, dict[str, Operation]] = {}
     unanswered: set[tuple[Hashable, str]] = set()
     for read in history.of_operation("final_read"):
-        if read.node is None:
+        if read.display_node is None:
             continue
         key = canonical(read.key)
         if read.outcome is Outcome.OK:
-            keys.setdefault(key, {})[read.node] = read
+            keys.setdefault(key, {})[read.display_node] = read
         else:
-            unanswered.add((key, read.node))
+            unanswered.add((key, read.display_node))
     unresponsive = [node for key, node in unanswered if node not in keys.get(key, {})]
     return keys, unresponsive
 

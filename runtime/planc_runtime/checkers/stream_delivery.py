@@ -147,7 +147,7 @@ def _evidence(anomaly: _Anomaly) -> list[str]:
     deliveries = [o for o in anomaly.operations if o.workload.endswith(SUBSCRIBERS)]
     lines = [describe(o) for o in anomaly.operations if not o.workload.endswith(SUBSCRIBERS)]
     for each in deliveries[:_MAX_DELIVERIES]:
-        source = f" by {each.node}" if each.node else ""
+        source = f" by {each.display_node}" if each.display_node else ""
         lines.append(f"delivered{source} at {seconds(each.invoked)} s")
     if (more := len(deliveries) - _MAX_DELIVERIES) > 0:
         lines.append(f"and {more:,} more, until {seconds(deliveries[-1].invoked)} s")

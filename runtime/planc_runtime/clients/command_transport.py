@@ -55,7 +55,7 @@ class CommandTransport:
             return None
         self.sent = True
         try:
-            fields = await run_in_node(endpoint.node, argv)
+            fields = await run_in_node(endpoint.machine, argv)
         except NotStarted as error:
             raise NotSent(error.message) from None
         except CannotRun as error:

@@ -50,7 +50,7 @@ def connect(
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):
-        return FlowConnection(spec, connection, clock)
+        return FlowConnection(spec, connection, clock, endpoints[0].cluster_tag)
     return connection
 
 

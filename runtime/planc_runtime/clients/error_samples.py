@@ -23,6 +23,7 @@ _shape = lru_cache(maxsize=1024)(shape_of)
 class ErrorKind:
     client: str
     operation: str
+    cluster: str | None
     reply_class: ReplyClass
     shape: Hashable
     sample: Exchange
@@ -31,6 +32,8 @@ class ErrorKind:
     count: int = 1
 
     def may_explain(self, failed: Operation) -> bool:
+        if failed.cluster != self.cluster:
+            return False
         if failed.completed is None or failed.completed < self.first or failed.invoked > self.last:
             return False
         if kind_of(failed) == FLOW:
@@ -51,9 +54,11 @@ class ErrorSamples:
         found = reply.reply_class
         # A healthy load gets many absent keys and conflicts, so their content is not compared.
         content = "" if found in _ROUTINE else content_of(reply.fields) or reply.error or ""
-        shape = (found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
+        cluster = reply.cluster_tag.name
+        shape = (cluster, found, reply.fields.get("status"), _shape(content[: 2 * WIDTH]))
         if (kind := self._kinds.get((client, operation, shape))) is None:
-            self._keep(ErrorKind(client, operation, found, shape, exchange_of(reply), now, now))
+            sample = exchange_of(reply)
+            self._keep(ErrorKind(client, operation, cluster, found, shape, sample, now, now))
         else:
             kind.count, kind.last = kind.count + 1, now
 

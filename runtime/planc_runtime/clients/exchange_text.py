@@ -33,7 +33,7 @@ def exchange_of(reply: Reply) -> Exchange:
         content = _text(reply.value)
     response = _joined(status, content) if content else error or status or "ok"
     request = reply.request() if reply.request else ""
-    return _exchange(request, response, reply.node or "", reply.fields)
+    return _exchange(request, response, reply.display_node or "", reply.fields)
 
 
 def error_text(reply: Reply) -> str:

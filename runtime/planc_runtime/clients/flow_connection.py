@@ -20,6 +20,7 @@ from planc_runtime.interfaces.client import (
     Reply,
     RequestJournal,
 )
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 _Pending = Reply | Exception | float | Coroutine[Any, Any, Reply] | tuple[str, tuple[Any, ...]]
@@ -29,9 +30,15 @@ _Pending = Reply | Exception | float | Coroutine[Any, Any, Reply] | tuple[str, t
 class FlowConnection:
     """A Connection for a client that has flows. Other operations pass through."""
 
-    def __init__(self, spec: ClientSpec, inner: Connection, clock: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        spec: ClientSpec,
+        inner: Connection,
+        clock: Callable[[], float],
+        cluster_tag: ClusterTag,
+    ) -> None:
         self._inner = inner
-        self._runner = _FlowRunner(spec, inner, clock)
+        self._runner = _FlowRunner(spec, inner, clock, cluster_tag)
         self._flows: Connection = spec.intercept(self._runner) if spec.intercept else self._runner
         self._names = {name for name, each in spec.operations.items() if each.flow is not None}
 
@@ -58,7 +65,14 @@ class FlowConnection:
 class _FlowRunner:
     """Runs one flow at a time. It is the `OperationObserver` of the flow's requests."""
 
-    def __init__(self, spec: ClientSpec, inner: Connection, clock: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        spec: ClientSpec,
+        inner: Connection,
+        clock: Callable[[], float],
+        cluster_tag: ClusterTag,
+    ) -> None:
+        self._cluster_tag = cluster_tag
         self._operations = spec.operations
         self._inner = inner
         self._clock = clock
@@ -89,6 +103,7 @@ class _FlowRunner:
                 self.ended(reply)
             pending = await self._pending
             if isinstance(pending, Reply):
+                pending.cluster_tag = self._cluster_tag
                 return pending
             if isinstance(pending, Exception):
                 raise pending

@@ -170,7 +170,8 @@ class RoutedConnection:
             observer.ended(reply)
 
     def _noted(self, reply: Reply, operation: OperationSpec, scope: Scope, at: Endpoint) -> Reply:
-        """Give the final reply of an operation its request, and sample it if it is an error."""
+        """Give the final reply of an operation its origin, and sample it if it is an error."""
+        reply.cluster_tag = at.cluster_tag
         reply.request = reply.request or partial(operation_text, operation, scope, at)
         if self._spec.errors is not None and not reply.succeeded:
             self._spec.errors.add(self._spec.name, operation.name, reply, self._clock())

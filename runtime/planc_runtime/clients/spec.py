@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
@@ -51,6 +52,13 @@ class Endpoint:
     """The command line that the plan or the Compose file gives the node."""
     is_replica: Callable[[], bool] | None = field(default=None, compare=False, repr=False)
     """Returns whether the node was last seen as a replica. None if the client may use replicas."""
+    cluster_tag: ClusterTag = field(default=NO_CLUSTER, compare=False, repr=False, kw_only=True)
+    machine: str = field(default="", compare=False, repr=False, kw_only=True)
+    """The name of the node's host. Unlike `node`, it is unique among all clusters."""
+
+    @property
+    def display_name(self) -> str:
+        return self.cluster_tag.display_name(self.node)
 
     @property
     def scheme(self) -> str:

@@ -173,7 +173,7 @@ class SqlTransport:
                 setting = "`isolation` of the client, or `at` of `play`"
             raise CannotRun(
                 f"client {self._spec.name!r} cannot connect to "
-                f"{endpoint.node or endpoint.address}: {error.message}",
+                f"{endpoint.display_name or endpoint.address}: {error.message}",
                 help=f"fix {setting}",
             )
         refusal = NotSent(error.message)

@@ -45,7 +45,7 @@ class ConditionGate:
         if self._condition == OVERLAP:
             return self._noted(self._flights[asyncio.current_task()].overlapped)
         if self._condition == RESTART:
-            return self._noted(reply is not None and self._was_restarted(reply.node))
+            return self._noted(reply is not None and self._was_restarted(reply.display_node))
         if self._condition == RETRY:
             return self._noted(request.session.get((RETRY, request.name), False))
         if self._condition == SOMETIMES:
@@ -93,7 +93,7 @@ class ConditionGate:
                 del self._flights[task]
 
     def _was_restarted(self, name: str | None) -> bool:
-        return any(node.name == name and node.starts > 1 for node in self._run.nodes())
+        return any(node.display_name == name and node.starts > 1 for node in self._run.nodes())
 
     def _noted(self, holds: bool) -> bool:
         self.has_held |= holds

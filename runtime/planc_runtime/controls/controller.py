@@ -118,9 +118,9 @@ class Controller:
         if not self._enabled:
             return await exchange()
         nodes = {
-            address: node.name
+            address: node.display_name
             for node in self._run.nodes()
-            for address in (node.name, node.placement.address, node.placement.address6)
+            for address in (node.machine, node.placement.address, node.placement.address6)
             if address
         }
         return await intercepted_http(self._handle, method, url, seconds, exchange, nodes)
@@ -140,7 +140,7 @@ class Controller:
                 now,
                 ok,
                 has_value,
-                reply.node,
+                reply.display_node,
                 request.payload,
                 body,
             )

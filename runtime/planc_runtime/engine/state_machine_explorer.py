@@ -152,7 +152,7 @@ class _Walk:
     async def _legal(self, node: ClusterNode, state: str, transition: Transition) -> None:
         self._exploration.legal += 1
         outcome, error = await self._send_event(node, transition.by)
-        description = f"{node.name}: {state} -> {transition.target} by {transition.by}"
+        description = f"{node.display_name}: {state} -> {transition.target} by {transition.by}"
         if outcome is Outcome.FAIL:
             self._exploration.wrong.append(f"{description} was refused: {error}")
             return
@@ -167,7 +167,7 @@ class _Walk:
 
     async def _illegal(self, node: ClusterNode, state: str, event: str) -> None:
         outcome, _ = await self._send_event(node, event)
-        description = f"{node.name}: {event} in state {state}"
+        description = f"{node.display_name}: {event} in state {state}"
         after = await self._state(node)
         if outcome is Outcome.OK:
             self._exploration.accepted.append(
@@ -185,7 +185,7 @@ class _Walk:
     async def _send_event(self, node: ClusterNode, event: str) -> tuple[Outcome, str | None]:
         parameters = self._machine.client.operations[event].parameters
         args = [node.name][: len(parameters)]
-        on = NamedValue(NodeSet((node,), single=True), node.name)
+        on = NamedValue(NodeSet((node,), single=True), node.display_name)
         reply = await self._executor.reply(self._machine.client, event, args, on)
         return reply.outcome, reply.error and error_text(reply)
 
@@ -200,7 +200,7 @@ class _Walk:
         """Return the expression for a node's state, which is `status.state` by default."""
         state = self._machine.state
         if state is None:
-            return NamedValue(NodeSet((node,), single=True), node.name)["status"]["state"]
+            return NamedValue(NodeSet((node,), single=True), node.display_name)["status"]["state"]
         return _OnNode(node, state)
 
 
@@ -219,4 +219,4 @@ class _OnNode(Expr):
         return self._state.value(inner) if isinstance(self._state, Expr) else self._state
 
     def describe(self) -> str:
-        return f"the state of {self._node.name}"
+        return f"the state of {self._node.display_name}"

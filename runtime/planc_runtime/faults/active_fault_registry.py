@@ -97,7 +97,7 @@ class ActiveFaults:
             name=fault.describe(),
             kind=fault.kind,
             line=str(self._line(fault.location)),
-            targets=[node.name for node in nodes],
+            targets=[node.display_name for node in nodes],
             start=min(starts, default=since),
             hold=InjectionStatus.SKIPPED,
         )
@@ -138,7 +138,7 @@ class ActiveFaults:
             name=cause.record.name,
             kind="crash",
             line=cause.record.line,
-            targets=[node.name],
+            targets=[node.display_name],
             start=cause.record.start,
             hold=handle.evidence.hold,
             proof=handle.evidence.proof,
@@ -307,7 +307,7 @@ class ActiveFaults:
         part = replace(whole, record=whole.record.model_copy(), nodes=leaving, handles=ending)
         whole.nodes, whole.handles = staying, remaining
         for each in (part, whole):
-            each.record.targets = [node.name for node in each.nodes]
+            each.record.targets = [node.display_name for node in each.nodes]
             _update_evidence(each)
         self.all.insert(self.all.index(whole), part)
         return part
@@ -379,7 +379,13 @@ def _update_evidence(injected: ActiveFault) -> None:
     found = [handle.evidence for handle in injected.handles]
     injected.record.hold = weakest([evidence.hold for evidence in found])
     injected.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
-    injected.record.rolled_back = [each for evidence in found for each in evidence.rolled_back]
+    # A backend knows a node only by its host.
+    names = {node.machine: node.display_name for node in injected.nodes}
+    injected.record.rolled_back = [
+        replace(each, node=names.get(each.node, each.node))
+        for evidence in found
+        for each in evidence.rolled_back
+    ]
     injected.record.spared = list(dict.fromkeys(e for evidence in found for e in evidence.spared))
 
 

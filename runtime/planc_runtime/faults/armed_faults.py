@@ -210,7 +210,7 @@ def _never_came(armed: ArmedFault) -> str:
     for trigger in armed.triggers:
         seen.update(trigger.seen)
     if not seen:
-        names = ", ".join(node.name for node in armed.subjects)
+        names = ", ".join(node.display_name for node in armed.subjects)
         return f"the step never came, and {names} made no other; add a load or a call that makes it"
     # The steps with the same verb are the likeliest candidates for a correction.
     verb = armed.fault.trigger and armed.fault.trigger.verb

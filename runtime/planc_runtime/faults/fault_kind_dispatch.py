@@ -118,7 +118,7 @@ async def _enable_hook(node: FaultTarget, kind: str) -> FaultHandle:
 
     async def heal() -> Evidence:
         if not node.running:
-            return skipped(f"{node.name} is not running any more")
+            return skipped(f"{node.display_name} is not running any more")
         return await node.call_hook(kind, False)
 
     return CallbackHandle(evidence, heal)

@@ -49,7 +49,7 @@ def switch_of(switches: Switches, address: str, port: int | None) -> HangUpSwitc
 def hang_up(targets: Targets, port: str | None, topology: FaultTopology) -> list[FaultHandle]:
     ports = {} if port is None else port_numbers(port, targets.all)
     return [
-        CallbackHandle(skipped(f"no client of planc connects to {node.name} there"))
+        CallbackHandle(skipped(f"no client of planc connects to {node.display_name} there"))
         if node.is_mock or (ports and node.machine not in ports)
         else _hang_up_on(node, ports.get(node.machine), topology.hang_up_switches)
         for node in targets.all
@@ -63,9 +63,10 @@ def _hang_up_on(node: Any, port: int | None, switches: Switches) -> FaultHandle:
     async def heal() -> Evidence:
         effect = Effect(
             {"requests whose client hung up": switch.turn(on=False) - before},
-            f"no client of planc was waiting for {node.name}; add a load on it that begins before "
+            f"no client of planc was waiting for {node.display_name}; "
+            "add a load on it that begins before "
             "the fault",
         )
-        return replace(installed(f"clients wait for {node.name} again"), effect=effect)
+        return replace(installed(f"clients wait for {node.display_name} again"), effect=effect)
 
-    return CallbackHandle(installed(f"clients hang up on {node.name}"), heal)
+    return CallbackHandle(installed(f"clients hang up on {node.display_name}"), heal)

@@ -41,7 +41,9 @@ async def inject(name: str, nodes: Sequence[FaultTarget]) -> list[FaultHandle]:
     """Run the hook of an `inject` statement on several nodes concurrently."""
     for node in nodes:
         if name not in hook_names(node.hooks):
-            raise CannotRun(f"the service of {node.name} has no hook `{name}` with an `undo`")
+            raise CannotRun(
+                f"the service of {node.display_name} has no hook `{name}` with an `undo`"
+            )
     return list(await asyncio.gather(*(_inject(node, name) for node in nodes)))
 
 
@@ -52,7 +54,7 @@ async def replace_builtin(
     names = {}
     for node in nodes:
         if (name := hook_for(kind, hook_names(node.hooks))) is None:
-            raise no_hook(world.name, kind, node.name)
+            raise no_hook(world.name, kind, node.display_name)
         names[node] = name
     return list(await asyncio.gather(*(_take_down(n, name, world) for n, name in names.items())))
 
@@ -68,7 +70,7 @@ async def _inject(node: FaultTarget, name: str) -> FaultHandle:
 async def _take_down(node: FaultTarget, name: str, world: World) -> FaultHandle:
     """Run a hook after which the node is down. The world only records the node's state."""
     if node.state not in UP or (name == "pause" and node.state is NodeState.PAUSED):
-        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
     if node.hooks[name].undo is None:
         return await _inject(node, name)
     evidence = await node.run_hook(name, expect_outage=True)
@@ -94,5 +96,7 @@ async def _take_down(node: FaultTarget, name: str, world: World) -> FaultHandle:
 async def _undo(node: FaultTarget, name: str) -> Evidence:
     evidence = await node.run_hook(name, undo=True)
     if evidence.hold is not InjectionStatus.INSTALLED:
-        raise CannotRun(f"{evidence.proof}, so the fault may still be active on {node.name}")
+        raise CannotRun(
+            f"{evidence.proof}, so the fault may still be active on {node.display_name}"
+        )
     return evidence

@@ -451,7 +451,9 @@ class FaultInjector:
         await self._faults.heal_of(targets.all, HEALED_BY_START)
         revived = [node for node in down if node.state in UP]
         rest = tuple(node for node in targets.all if node not in revived)
-        restarted = [CallbackHandle(installed(f"{node.name} is running again")) for node in revived]
+        restarted = [
+            CallbackHandle(installed(f"{node.display_name} is running again")) for node in revived
+        ]
         return [*restarted, *await on_each(rest, start)]
 
     async def _heal_after(self, fault: Fault, injected: ActiveFault, seconds: float) -> None:

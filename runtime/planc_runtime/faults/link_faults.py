@@ -140,7 +140,7 @@ async def impair(
     world = topology.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
-    mocks = [node.name for node in targets.all if node.is_mock]
+    mocks = [node.display_name for node in targets.all if node.is_mock]
     if mocks and isinstance(world, SharesClientAddress) and world.shares_client_address:
         raise NotSupported(
             world.name,

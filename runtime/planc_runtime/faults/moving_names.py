@@ -31,8 +31,9 @@ class MovingName:
 
     def move(self, target: FaultTarget) -> FaultHandle:
         if target is self.node:
-            return CallbackHandle(skipped(f"{self.name} already resolves to {target.name}"))
-        proof, key = f"{self.name} moved from {self.node.name} to {target.name}", object()
+            return CallbackHandle(skipped(f"{self.name} already resolves to {target.display_name}"))
+        proof = f"{self.name} moved from {self.node.display_name} to {target.display_name}"
+        key = object()
         self._moves[key] = target
         before = self.publish()
 
@@ -43,7 +44,9 @@ class MovingName:
                 f"no node looked {self.name} up during the fault, and open connections are not "
                 "affected; demote or stop the former node, or cut its connections",
             )
-            return replace(installed(f"{self.name} resolves to {self.node.name}"), effect=effect)
+            return replace(
+                installed(f"{self.name} resolves to {self.node.display_name}"), effect=effect
+            )
 
         return CallbackHandle(installed(proof), heal)
 

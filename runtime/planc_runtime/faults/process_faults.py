@@ -44,7 +44,7 @@ async def crash_child(node: FaultTarget, topology: FaultTopology) -> FaultHandle
     if not isinstance(world, CrashesChildren):
         raise NotSupported(world.name, "crash child processes")
     if node.state not in UP:
-        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
     evidence = await world.crash_child(node.machine)
     # If the node exits in response, the next statement should find it down.
     for _ in range(_EXIT_POLLS):
@@ -62,7 +62,7 @@ async def stop(node: FaultTarget) -> FaultHandle:
 async def start(node: FaultTarget) -> FaultHandle:
     """Start a node that is down. There is nothing to heal."""
     if node.state in UP:
-        return CallbackHandle(skipped(f"{node.name} is already running"))
+        return CallbackHandle(skipped(f"{node.display_name} is already running"))
     return CallbackHandle(await node.start())
 
 
@@ -102,7 +102,7 @@ async def pause(node: FaultTarget, topology: FaultTopology) -> FaultHandle:
     if not isinstance(world, CanPause):
         raise NotSupported(world.name, "pause nodes")
     if node.state is not NodeState.RUNNING:
-        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
     handle = await world.pause(node.machine)
     node.forget()
     return handle
@@ -114,13 +114,13 @@ async def signal(node: FaultTarget, topology: FaultTopology, name: str) -> Fault
     if not isinstance(world, SendsSignals):
         raise NotSupported(world.name, "send signals")
     if node.state not in UP:
-        return CallbackHandle(skipped(f"{node.name} was already {node.state.value}"))
+        return CallbackHandle(skipped(f"{node.display_name} was already {node.state.value}"))
     return CallbackHandle(await world.send_signal(node.machine, name))
 
 
 async def _end(node: FaultTarget, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
     if node.state not in UP and not node.restarting:
-        return skipped(f"{node.name} was already {node.state.value}")
+        return skipped(f"{node.display_name} was already {node.state.value}")
     evidence = await end()
     node.forget()
     return evidence
@@ -131,7 +131,7 @@ def while_down(node: FaultTarget, evidence: Evidence) -> FaultHandle:
 
     async def heal() -> Evidence:
         if node.state in UP:
-            return skipped(f"{node.name} is already running")
+            return skipped(f"{node.display_name} is already running")
         return await node.start()
 
     return CallbackHandle(evidence, heal if evidence.hold is not InjectionStatus.SKIPPED else None)

@@ -38,7 +38,7 @@ class Targets:
 
     @property
     def names(self) -> list[str]:
-        return [node.name for node in self.all]
+        return [node.display_name for node in self.all]
 
 
 async def resolve_targets(

@@ -125,12 +125,16 @@ class History:
     def of_workload(self, *names: str) -> History:
         """Return the operations of some workloads, with the engine's final reads of their keys.
 
-        Final reads have no workload name. They belong to every workload that used the key.
+        Final reads have no workload name. They belong to every workload that used the key in their
+        cluster. A call may change the key through any cluster.
         """
-        keys = {repr(o.key) for o in self.operations if o.workload in names}
-        return self.where(
-            lambda o: o.workload in names or (not o.workload and repr(o.key) in keys),
-        )
+        own = [o for o in self.operations if o.workload in names]
+        keys, clusters = {repr(o.key) for o in own}, {o.cluster for o in own}
+
+        def concerns_keys(o: Operation) -> bool:
+            return repr(o.key) in keys and (o.f != "final_read" or o.cluster in clusters)
+
+        return self.where(lambda o: o.workload in names or (not o.workload and concerns_keys(o)))
 
     def of_operation(self, f: str) -> History:
         """Return the operations with a given name."""

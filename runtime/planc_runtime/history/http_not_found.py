@@ -67,13 +67,13 @@ class _Routes:
         for o in operations:
             answered = o.outcome is Outcome.OK or _is_not_found(o)
             if answered and o.completed is not None and _kind(o) == "write":
-                seen = self._writes.setdefault((o.workload, o.node), [])
+                seen = self._writes.setdefault((o.workload, o.display_node), [])
                 seen.append((o.completed, o.outcome is Outcome.OK))
         for seen in self._writes.values():
             seen.sort()
 
     def exist(self, operation: Operation) -> bool:
-        seen = self._writes.get((operation.workload, operation.node), [])
+        seen = self._writes.get((operation.workload, operation.display_node), [])
         earlier = bisect_right(seen, (operation.completed or operation.invoked, True))
         return not earlier or seen[earlier - 1][1]
 

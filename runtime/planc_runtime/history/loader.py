@@ -132,7 +132,7 @@ def _row_error(row: Mapping[str, Any]) -> str:
 
 
 def _field_error(row: Mapping[str, Any]) -> str:
-    for name in ("error", "error_class", "node"):
+    for name in ("error", "error_class", "node", "cluster"):
         if row.get(name) is not None and not isinstance(row[name], str):
             return f"its `{name}` is not a string"
     if not isinstance(row["workload"], str):

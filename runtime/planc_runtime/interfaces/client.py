@@ -36,7 +36,7 @@ class Reply:
     last_step: Reply | None = field(default=None, compare=False, repr=False)
     """The reply to the last request of a flow."""
     cluster_tag: ClusterTag = field(default=NO_CLUSTER, compare=False, repr=False)
-    """The cluster of `node`. Only the replies of calls have it, since a load knows its cluster."""
+    """The cluster of `node`. The fast path omits it on success, since a load knows its cluster."""
 
     @property
     def display_node(self) -> str | None:

@@ -44,7 +44,7 @@ class RunsInNodes(Protocol):
 NODE_PROGRAMS: contextvars.ContextVar[
     Callable[[str, tuple[str, ...]], Awaitable[CommandResult | None]] | None
 ] = contextvars.ContextVar("planc_node_programs", default=None)
-"""The function that runs the command of a client's operation inside the node that it names.
+"""The function that runs the command of a client's operation inside the node on a host.
 
 It returns None if the command must run on the client's host instead, and raises NotStarted or
 CannotRun.

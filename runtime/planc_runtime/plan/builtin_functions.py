@@ -90,7 +90,7 @@ def _read_file(node: NodeView, path: str) -> str:
     try:
         return _file_text(node.files.read(path))
     except FileNotFoundError:
-        raise Missing(f"{node.name} has no file {path!r}") from None
+        raise Missing(f"{node.display_name} has no file {path!r}") from None
 
 
 def _list_files(node: NodeView, pattern: str) -> list[str]:
@@ -108,7 +108,9 @@ def host_and_port(node: NodeView, port: str | None) -> tuple[str, int]:
     ports = node.placement.ports
     number = port_number(ports, None if port is None else str(port))
     if number is None or (port is None and len(ports) > 1 and not node.prefers_first_port):
-        raise Missing(f"{node.name} has no port {port}; it has {', '.join(ports) or 'none'}")
+        raise Missing(
+            f"{node.display_name} has no port {port}; it has {', '.join(ports) or 'none'}"
+        )
     return node.host, number
 
 

@@ -309,7 +309,7 @@ class ErrorExpr(Expr):
 def _equal(left: Any, right: Any) -> bool:
     """Compare two values. Node sets are equal if they contain the same nodes in any order."""
     if isinstance(left, NodeSet) and isinstance(right, NodeSet):
-        return sorted(left.names) == sorted(right.names)
+        return sorted(left.display_names) == sorted(right.display_names)
     return bool(left == right)
 
 

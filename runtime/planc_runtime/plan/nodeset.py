@@ -19,6 +19,10 @@ class NodeView(Protocol):
     @property
     def cluster(self) -> str: ...
     @property
+    def display_name(self) -> str:
+        """Its name in messages and results, which is unique in the scenario."""
+
+    @property
     def zone(self) -> str | None: ...
     @property
     def index(self) -> int: ...
@@ -89,6 +93,10 @@ class NodeSet:
     @property
     def names(self) -> tuple[str, ...]:
         return tuple(node.name for node in self.nodes)
+
+    @property
+    def display_names(self) -> tuple[str, ...]:
+        return tuple(node.display_name for node in self.nodes)
 
     def field(self, name: str) -> Any:
         """Return a field of the single node, or of each node. Stopped nodes have no status."""

@@ -73,7 +73,7 @@ def _names_in(listed: Any, values: Sequence[Any], scope: Scope) -> list[str]:
         root = root.owner
     nodes = value_of(root, scope) if isinstance(values, Each) else None
     if isinstance(nodes, NodeSet) and len(nodes) == len(values):
-        return [_of_node(listed, name).describe() for name in nodes.names]
+        return [_of_node(listed, name).describe() for name in nodes.display_names]
     list_name = _name(listed, "(the list)")
     return [f"{list_name}[{at}]" for at in range(len(values))]
 

@@ -51,7 +51,7 @@ def show(value: Any) -> str:
     """Format a value for evidence. Nodes appear by name, and long values are truncated."""
     match value:
         case NodeSet():
-            text = ", ".join(value.names) or "no node"
+            text = ", ".join(value.display_names) or "no node"
         case str():
             text = json.dumps(value, ensure_ascii=False)
         case float():

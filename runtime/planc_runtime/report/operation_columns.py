@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
+from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.report.jsonl_reader import read_records
 
 LIMIT = 100_000
@@ -98,7 +99,8 @@ def read_columns(path: Path) -> Columns:
         columns.outcome.append(OUTCOMES.index(outcome) if outcome in OUTCOMES else 2)
         columns.process.append(int(row.get("process", 0)))
         number = columns.words.number
-        columns.node.append(number(str(row.get("node") or "")))
+        tag = ClusterTag(row.get("cluster"), is_displayed=row.get("cluster") is not None)
+        columns.node.append(number(tag.display_name(str(row.get("node") or ""))))
         columns.call.append(number(_call(row)))
         columns.answer.append(number(_answer(row)))
         columns.workload.append(number(str(row.get("workload") or "")))

@@ -30,6 +30,10 @@ class FakeNode:
     tls: tuple[str, ...] = ()
 
     @property
+    def display_name(self) -> str:
+        return self.name
+
+    @property
     def placement(self) -> Placement:
         return Placement(self.name, f"10.0.0.{self.index}", {"http": 80}, Path("/"), Path("/l"))
 

@@ -98,7 +98,7 @@ def _threatened(requests: Sequence[Request], restart: Fault, rule: Rule) -> int:
     end = rule.since if restart.end is None else min(restart.end, rule.since)
     return sum(
         each.acknowledged_by(
-            min(restart.start, end) if each.operation.node in restart.targets else end
+            min(restart.start, end) if each.operation.display_node in restart.targets else end
         )
         for each in requests
     )

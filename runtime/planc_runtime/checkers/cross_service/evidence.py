@@ -24,7 +24,7 @@ def operation_line(operation: Operation, faults: Sequence[FaultWindow]) -> str:
     """Describe an operation with its times, its outcome and the faults that were active."""
     call = f"{operation.called}({', '.join(map(value_text, operation.args))})"
     result = "" if operation.value is None else f" = {value_text(operation.value)}"
-    node = f" to {operation.node}" if operation.node else ""
+    node = f" to {operation.display_node}" if operation.display_node else ""
     end = operation.completed
     error = f" ({operation.error})" if operation.error else ""
     if end is None:

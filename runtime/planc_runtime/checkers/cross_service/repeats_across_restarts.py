@@ -40,7 +40,7 @@ def to_repeat(requests: Sequence[Request], restarts: Sequence[Fault]) -> list[Op
     found: dict[Hashable, Operation] = {}
     for restart in unspanned(requests, restarts):
         before = _before(requests, restart)
-        own = [each for each in before if each.operation.node in restart.targets] or before
+        own = [each for each in before if each.operation.display_node in restart.targets] or before
         latest = {canonical(each.id): each.operation for each in own}
         found.update(list(latest.items())[-_REPEATS:])
     return list(found.values())

@@ -226,15 +226,15 @@ def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> 
     requests before, since a former leader may refuse permanently.
     """
     first = min(each.start for each in timeline.faults)
-    before = [o for o in whole.operations if o.node and (o.completed or inf) < first]
-    serving = {o.node for o in before if o.served}
-    if len(serving) < 2 or any(o.node not in serving for o in before):
+    before = [o for o in whole.operations if o.display_node and (o.completed or inf) < first]
+    serving = {o.display_node for o in before if o.served}
+    if len(serving) < 2 or any(o.display_node not in serving for o in before):
         return None
     for node in sorted(filter(None, serving)):
         is_target = node in fault.targets
         ends = (each.end for each in timeline.faults if node in each.targets or not is_target)
         healed = max(inf if end is None else end for end in ends)
-        requests = [o for o in whole.operations if o.node == node and o.invoked > healed]
+        requests = [o for o in whole.operations if o.display_node == node and o.invoked > healed]
         is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + _STARTUP
         if is_lasting and not any(o.served for o in requests):
             return node

@@ -142,7 +142,7 @@ def _answered_in(intervals: Intervals, successful: Sequence[Operation]) -> list[
 def share_of_requests(given: MeasureInput) -> Measurement:
     """Measure one node's share of the operations sent; without a node, the largest share."""
     operations, node = in_window(given.operations, given.timeline, given.window), given.of
-    counts = Counter(o.node for o in operations if o.node)
+    counts = Counter(o.display_node for o in operations if o.display_node)
     total = counts.total()
     if not total:
         return no_measurement("ratio", "no operation is known to have been sent to a node")

@@ -167,7 +167,7 @@ def _mark_unbounded_ages(ages: Sequence[_Age], disturbed: Sequence[tuple[float, 
     """
     series: dict[Hashable, list[_Age]] = defaultdict(list)
     for age in ages:
-        series[canonical(age.read.key), age.read.node].append(age)
+        series[canonical(age.read.key), age.read.display_node].append(age)
     caught_up, last = 0.0, []
     for found in series.values():
         final = canonical(found[-1].read.value)
@@ -176,10 +176,12 @@ def _mark_unbounded_ages(ages: Sequence[_Age], disturbed: Sequence[tuple[float, 
             age.low for age in found if not found[-1].low or canonical(age.read.value) != final
         )
         caught_up = max(caught_up, max(earlier, default=0.0))
-    newest = {age.read.node: age for age in sorted(ages, key=lambda age: age.read.invoked)
+    newest = {age.read.display_node: age for age in sorted(ages, key=lambda age: age.read.invoked)
               if age.follows_change}  # fmt: skip
     for age in last:
-        if age.low > GRACE + 2 * caught_up and not _healed(age, newest[age.read.node], disturbed):
+        if age.low > GRACE + 2 * caught_up and not _healed(
+            age, newest[age.read.display_node], disturbed
+        ):
             age.high = inf
             age.reason = (
                 f"the last read of a key was still stale: {describe(age.read)}; let the load run"

@@ -174,10 +174,12 @@ class IsolatedReplicas(Defect):
             self.effects.append(Effect(self.now(), math.inf))
         if request.payload is not None and request.verb not in READS:
             entry = (request.key, canonical(request.payload))
-            self._writers.setdefault(entry, set()).add(reply.node if succeeded(reply) else None)
+            self._writers.setdefault(entry, set()).add(
+                reply.display_node if succeeded(reply) else None
+            )
         for entry in _returned(request, reply, self._writers):
             writers = self._writers[entry]
-            if None not in writers and reply.node not in writers:
+            if None not in writers and reply.display_node not in writers:
                 self._neutralized = (
                     "a write reached another node although the links were cut, so the nodes "
                     "share their data in another way"

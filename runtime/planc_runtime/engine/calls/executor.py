@@ -229,7 +229,8 @@ class CallExecutor:
     ) -> Reply:
         """Send an operation to one of some nodes, and return the reply with that node's cluster."""
         reply = await self.as_tester(connection.invoke(operation, values), host)
-        reply.cluster_tag = next((e for e in nodes if e.name == reply.node), nodes[0]).cluster_tag
+        if reply.cluster_tag.name is None:  # A control has replaced the reply.
+            reply.cluster_tag = nodes[0].cluster_tag
         return reply
 
     async def _flow(
@@ -327,7 +328,7 @@ class CallExecutor:
         place = url.partition("://")[2].partition("/")[0]
         return next(
             (
-                node.name
+                node.display_name
                 for node in self._topology.nodes()
                 for port in node.placement.ports.values()
                 if place == host_port(node.host, port)
@@ -354,7 +355,9 @@ class CallExecutor:
             node = self._node((await wait_for_nodes(on, self._topology, self._context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
             result = await self._commands.run_on_node(node, argv)
-        quote = partial(step_exchange, Command(argv), "" if on is None else node.name, result)
+        quote = partial(
+            step_exchange, Command(argv), "" if on is None else node.display_name, result
+        )
         if must and result["exit"] != 0:
             message = excerpt(content_of(result)) or "it wrote nothing"
             raise RequestFailed(f"{argv[0]} ended with {result['exit']}: {message}", quote)

@@ -99,7 +99,7 @@ class Fanout:
         if not nodes:
             return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
         steps = {
-            node.placement.name: replace(
+            node.display_name: replace(
                 step,
                 arguments=arguments,
                 options={**step.options, "on": NamedValue(NodeSet((node,), single=True))},

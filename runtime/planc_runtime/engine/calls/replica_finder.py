@@ -38,7 +38,7 @@ class ReplicaFinder:
             return {}
         endpoints = self.client_factory.endpoints(client, nodes)
         return {
-            node.machine: replace(
+            node.display_name: replace(
                 step, options={**step.options, "on": NamedValue(NodeSet((node,), single=True))}
             )
             for node, endpoint in zip(nodes, endpoints, strict=True)
@@ -48,7 +48,7 @@ class ReplicaFinder:
     def were_disturbed(self, since: float) -> bool:
         """Return whether a fault may have kept data from a running node since a time."""
         nodes = self.topology.nodes()
-        down = {name for e in nodes if not e.running for name in (e.name, e.machine)}
+        down = {each.display_name for each in nodes if not each.running}
         return any(
             not (each.targets and down.issuperset(each.targets))
             for each in self.faults.windows()

@@ -102,7 +102,7 @@ class SourceReader:
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self.executor.observe(client, name, arguments, on, origin)
         if reply.outcome is not Outcome.OK:
-            node = f" on {reply.node}" if reply.node else ""
+            node = f" on {reply.display_node}" if reply.node else ""
             reason = f"{step.describe()}{node} ended {reply.outcome.value}: {error_text(reply)}"
             return Unreadable(
                 reason, reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)

@@ -102,7 +102,7 @@ class _Player:
         try:
             await sessions.take(turns, block_timeout)
         except (NotSent, NoResponse) as refusal:
-            where = f"{self._endpoint.node} refused a session of client {self._spec.name!r}"
+            where = f"{self._endpoint.display_name} refused a session of client {self._spec.name!r}"
             raise StepFailed(f"{where}: {refusal}") from None
         finally:
             await sessions.close()

@@ -194,7 +194,7 @@ class ClientFactory:
             secured = client.tls is not None or uses_tls(node, client.port)
             tls_config = self.certificates.for_client(client, name) if secured else None
             place = node.name, node.host, port, node.ip6
-            settings, kind = _settings(node), clients.Endpoint
+            settings, kind = {**_settings(node), "machine": node.machine}, clients.Endpoint
             if _needs_primary(client, node, listed) and self._is_whole_cluster(client, node, nodes):
                 settings["is_replica"] = partial(_is_replica, node, nodes)
             if (link := node.placement.address_link) is not None:
@@ -229,11 +229,12 @@ class ClientFactory:
 
 
 def _settings(node: ClusterNode) -> dict[str, Any]:
-    """Return the fields of an endpoint that describe how its node was started."""
+    """Return the fields of an endpoint that give its cluster, and how its node was started."""
+    found: dict[str, Any] = {"cluster_tag": node.cluster_tag}
     if (launch := node.launch) is None:
-        return {}
+        return found
     params = dict(launch.info.params)
-    return {"env": environment_of(launch), "params": params, "command": command_of(launch)}
+    return found | {"env": environment_of(launch), "params": params, "command": command_of(launch)}
 
 
 def _enables_redis_cluster(service: Service) -> bool:

@@ -115,8 +115,6 @@ class FinalReads:
         answered = [
             o for o in self.oplog.history if o.f == "final_read" and o.outcome is Outcome.OK
         ]
-        nodes = dict.fromkeys(o.node for o in answered)
-        asked = {(canonical(o.key), o.node) for o in answered}
         load_readers = [
             (self._reader(each), self._written(each)) for each in self._executed_workloads()
         ]
@@ -124,7 +122,9 @@ class FinalReads:
             if reader is None:
                 continue
             written = {canonical(args[0] if args else None): args for args in arguments}
-            for node in nodes:
+            own = [o for o in answered if o.cluster == reader.cluster_tag.name]
+            asked = {(canonical(o.key), o.node) for o in own}
+            for node in dict.fromkeys(o.node for o in own):
                 wanted = [
                     args
                     for key, args in written.items()

@@ -73,7 +73,8 @@ class _Journal:
         if self.budget is not None and error is None:
             self.budget.count_connection(self.process)
         if error is None:
-            self.runner.controls.connected(self.process, node)
+            tag = self.invocations[CONNECT].cluster_tag
+            self.runner.controls.connected(self.process, tag.display_name(node))
         self.record(CONNECT, node, position, error, began, error_class)
 
     def received(self, node: str, value: Any) -> None:

@@ -29,7 +29,7 @@ def visible_times(
         return {}
     named = {(node.cluster, node.name) for node in _named_nodes(condition, context.scope())}
     watched = [node for node in topology.nodes() if (node.cluster, node.name) in named]
-    return {node.machine: observations.share(node, since) for node in watched if node.starts}
+    return {node.display_name: observations.share(node, since) for node in watched if node.starts}
 
 
 def describe_visibility(found: Mapping[str, VisibleTime]) -> str:

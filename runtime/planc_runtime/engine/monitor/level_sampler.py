@@ -84,7 +84,7 @@ class LevelSampler:
             found = missing
         nodes = tuple(dict.fromkeys(_nodes_in(value, scope)))
         started = [each for each in nodes if each.starts] or nodes
-        if down := [each.name for each in started if each.state not in UP]:
+        if down := [each.display_name for each in started if each.state not in UP]:
             flaw = f"{', '.join(down)} was down at a sample"
         elif isinstance(found, StatusUnavailable):
             flaw = f"a sample is missing: {found.message}"

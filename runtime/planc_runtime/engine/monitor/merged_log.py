@@ -8,7 +8,7 @@ is also a causal order.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -26,7 +26,7 @@ MAX_POLLED_BYTES = 4 << 20
 
 class _Piece(NamedTuple):
     time: float
-    node: str
+    host: str
     """Empty for a fault marker."""
     text: str
 
@@ -44,27 +44,33 @@ def fault_markers(faults: Iterable[FaultSummary]) -> list[tuple[float, str]]:
     return sorted(markers, key=lambda each: each[0])
 
 
-def write_merged_log(folder: Path, faults: Sequence[FaultSummary] = ()) -> None:
-    """Write the timed logs in a scenario's folder, using the times at which the logs grew."""
+def write_merged_log(
+    folder: Path, faults: Sequence[FaultSummary], names: Mapping[str, str]
+) -> None:
+    """Write the timed logs in a scenario's folder, using the times at which the logs grew.
+
+    `names` has the display name of the node on each host. Files are named after hosts.
+    """
     is_exact = (folder / LINE_TIMES).exists()
     output = list(_pieces(folder, LINE_TIMES if is_exact else POLLED_TIMES))
     (folder / LINE_TIMES).unlink(missing_ok=True)
     if not output:
         return
-    nodes = dict.fromkeys(piece.node for piece in output)
+    hosts = dict.fromkeys(piece.host for piece in output)
     markers = [_Piece(round(time, 6), "", text) for time, text in fault_markers(faults)]
     found = sorted(markers + output, key=lambda each: each.time)
-    _write(folder / NAME, found, max(map(len, nodes)))
+    _write(folder / NAME, found, {host: names.get(host, host) for host in hosts})
     (folder / NODE_FOLDER).mkdir(exist_ok=True)
-    for node in nodes:
-        own = (piece for piece in found if piece.node in ("", node))
-        _write(folder / NODE_FOLDER / f"{node}.log", own, 0)
+    for host in hosts:
+        own = (piece for piece in found if piece.host in ("", host))
+        _write(folder / NODE_FOLDER / f"{host}.log", own, {})
 
 
-def _write(path: Path, pieces: Iterable[_Piece], width: int) -> None:
+def _write(path: Path, pieces: Iterable[_Piece], names: Mapping[str, str]) -> None:
+    width = max(map(len, names.values()), default=0)
     with path.open("w", encoding="utf-8", newline="\n") as file:
-        for time, node, text in pieces:
-            prefix = f"{time:12.6f}  " + (f"{node:<{width}}  " if width else "")
+        for time, host, text in pieces:
+            prefix = f"{time:12.6f}  " + (f"{names.get(host, ''):<{width}}  " if width else "")
             file.writelines(f"{prefix}{line}\n" for line in text.splitlines())
 
 
@@ -74,16 +80,16 @@ def _pieces(folder: Path, times: str) -> Iterator[_Piece]:
     begins: dict[str, int] = {}
     try:
         for row in map(json.loads, (folder / times).read_text("utf-8").splitlines()):
-            name, size, node = row["log"], row["size"], row["log"].removesuffix(".log")
+            name, size, host = row["log"], row["size"], row["log"].removesuffix(".log")
             if name not in contents:
                 content = contents[name] = (folder / "logs" / name).read_bytes()
                 if times == POLLED_TIMES and len(content) > MAX_POLLED_BYTES:
                     begins[name] = content.find(b"\n", len(content) - MAX_POLLED_BYTES) + 1
-                    yield _Piece(row["t"], node, f"planc: the earlier lines are in logs/{name}")
+                    yield _Piece(row["t"], host, f"planc: the earlier lines are in logs/{name}")
             begin = begins.get(name, 0)
             # A recorded size may be in the middle of a line.
             end = begins[name] = max(begin, contents[name].rfind(b"\n", begin, size) + 1)
             if end > begin:
-                yield _Piece(row["t"], node, contents[name][begin:end].decode("utf-8", "replace"))
+                yield _Piece(row["t"], host, contents[name][begin:end].decode("utf-8", "replace"))
     except OSError:
         return

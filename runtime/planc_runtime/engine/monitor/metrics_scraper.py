@@ -115,7 +115,7 @@ class MetricsScraper:
         for node in nodes:
             if node not in self._tasks and (required or node.service.metrics is not None):
                 self._readings[node] = Readings()
-                name = f"metrics of {node.name}"
+                name = f"metrics of {node.display_name}"
                 self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
 
     async def scrape(self, nodes: Iterable[ClusterNode]) -> None:
@@ -160,16 +160,16 @@ class MetricsScraper:
             answered = readings.answered()
             if not answered:
                 last = readings.all[-1].reason if readings.all else "it was never read"
-                reasons.append(f"{node.name} did not show its metrics: {last}")
+                reasons.append(f"{node.display_name} did not show its metrics: {last}")
                 continue
             try:
                 pages = [(reading, reading.text) for reading in answered]
                 values = [series(text, name, labels) for _, text in pages]
             except InvalidMetrics as error:
-                raise Missing(f"{node.name}: {error}") from None
+                raise Missing(f"{node.display_name}: {error}") from None
             texts += (text for _, text in pages)
             shown = shown or any(values) or any(has_metric(text, name) for _, text in pages)
-            found[node.name] = _scraped(readings.all, values)
+            found[node.display_name] = _scraped(readings.all, values)
         if reasons:
             raise Missing("; ".join(reasons))
         if not shown:

@@ -61,10 +61,11 @@ class Monitors:
             # Virtual time stops while planc works, so only real time can be overloaded.
             self._overload.begin(self._world)
 
-    def store(self, nodes: Iterable[ClusterNode], faults: Sequence[FaultSummary]) -> None:
+    def store(self, nodes: Sequence[ClusterNode], faults: Sequence[FaultSummary]) -> None:
         self._scraper.store()
+        names = {node.machine: node.display_name for node in nodes}
         if isinstance(self._world, RecordsMessages):
-            write_messages(self._config.folder, self._world.messages())
+            write_messages(self._config.folder, self._world.messages(), names)
         if self._line_times is not None:
             self._line_times.close()
         else:
@@ -74,7 +75,7 @@ class Monitors:
             for size, time in log.sizes:
                 self._log_timestamps.grew(log.path.name, size, time)
         with writing(self._config.folder):
-            write_merged_log(self._config.folder, faults)
+            write_merged_log(self._config.folder, faults, names)
 
     async def close(self) -> None:
         await self._gauges.close()

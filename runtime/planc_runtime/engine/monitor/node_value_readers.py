@@ -73,11 +73,11 @@ class ValueReaders:
         try:
             found = sample_sum(await self._scraper.page(node), name)
         except ProbeFailed as failure:
-            raise Missing(f"{node.name} did not show its metrics: {failure}") from None
+            raise Missing(f"{node.display_name} did not show its metrics: {failure}") from None
         except InvalidMetrics as error:
-            raise Missing(f"{node.name}: {error}") from None
+            raise Missing(f"{node.display_name}: {error}") from None
         if found is None:
-            raise Missing(f"{node.name} has no metric {name!r}")
+            raise Missing(f"{node.display_name} has no metric {name!r}")
         return found
 
 

@@ -52,7 +52,7 @@ class ResourceGauges:
         """
         nodes = resolve_nodes(target, self._context, self._topology, self._context.rng("gauges"))
         return {
-            node.name: [
+            node.display_name: [
                 (at, float(found[what])) for at, found in self._of(node.machine) if what in found
             ]
             for node in nodes

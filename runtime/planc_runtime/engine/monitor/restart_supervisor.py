@@ -33,7 +33,7 @@ class RestartSupervisor:
         has_policy = node.service.job or node.service.restart.when != "no"
         if not self._closed and (has_policy or node.external):
             work = self._follow(node) if node.external else self._supervise(node)
-            task = asyncio.create_task(work, name=f"supervise {node.name}")
+            task = asyncio.create_task(work, name=f"supervise {node.display_name}")
             node.restarts.waiting = task
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
@@ -73,7 +73,7 @@ class RestartSupervisor:
         self._exits.check(node)
         if not crashed:
             node.forget()
-            node.emit_state(f"{node.name} is being replaced")
+            node.emit_state(f"{node.display_name} is being replaced")
         reason = f"restarted by its orchestrator after {describe_exit(status)}" if crashed else ""
         while node.starts == incarnation and not (node.killed or node.held_down):
             # A start gives up after a while, but a fault may keep the node down for longer.
@@ -99,7 +99,7 @@ class RestartSupervisor:
                 reason = f"automatic restart {restarts.total + 1} after {describe_exit(status)}"
                 await node.begin_incarnation(reason)
         except PlancError as error:
-            self.errors[node] = f"node {node.name} could not be restarted: {error.message}"
+            self.errors[node] = f"node {node.display_name} could not be restarted: {error.message}"
         finally:
             restarts.starting = False
             self._restarted.notify_all()

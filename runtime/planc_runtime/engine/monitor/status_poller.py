@@ -52,7 +52,7 @@ class Observer:
     def watch(self, node: ClusterNode) -> None:
         """Start polling a node, unless it is already being polled."""
         if node not in self._tasks:
-            name = f"observe {node.name}"
+            name = f"observe {node.display_name}"
             self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
 
     async def close(self) -> None:
@@ -94,7 +94,7 @@ class Observer:
             known = node.known
             node.forget(str(failure))
             if known:
-                self._recorder.emit("status", node=node.name, role=None, fields=None)
+                self._recorder.emit("status", node=node.display_name, role=None, fields=None)
                 self._observations.polled.notify_all()
             return
         if node.running and node.starts == incarnation:
@@ -128,7 +128,7 @@ class Observer:
         self._observations.answered(node, unclear)
         if changed:
             node.record_changes(self._world.now())
-            self._recorder.emit("status", node=node.name, role=node.role, fields=status)
+            self._recorder.emit("status", node=node.display_name, role=node.role, fields=status)
             self._observations.polled.notify_all()
         self._observations.record_role(node)
         if changed:

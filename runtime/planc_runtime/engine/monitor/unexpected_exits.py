@@ -101,7 +101,7 @@ class UnexpectedExits:
             exit_text = f"exited with {describe_exit(node.node.exit_status)}"
             cause = f"in response to `{fault.record.name}`"
             if not is_starting:
-                evidence = installed(f"{node.name} {exit_text} in response")
+                evidence = installed(f"{node.display_name} {exit_text} in response")
                 self._faults.enter_crash(fault, node, while_down(node, evidence))
         if not cause:
             self.on_violation()
@@ -124,7 +124,7 @@ class UnexpectedExits:
         )
         self.all.append(
             NodeExit(
-                node.machine, description, cause, str(log), end.lines or tuple(excerpt(log)),
+                node.display_name, description, cause, str(log), end.lines or tuple(excerpt(log)),
                 self._world.now(), node.restarting, symptom, status, raised or end.message,
             )
         )  # fmt: skip

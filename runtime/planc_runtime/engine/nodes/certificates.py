@@ -57,7 +57,7 @@ class Certificates:
         """Return the value of `tls` in the templates of a node's service."""
         if not self.wanted():
             reason = CannotRun(
-                f"node {node.name} has no certificate: no port of this scenario uses TLS",
+                f"node {node.display_name} has no certificate: no port of this scenario uses TLS",
                 help="write `tls` after the port: ports http 8443 tls",
             )
             return ErrorExpr("tls", reason)

@@ -240,7 +240,9 @@ class ClusterNode:
     def status(self) -> Any:
         if not self.known:
             self._raise_if_unresponsive("status")
-            raise Missing(f"the status of {self.name} is not known: it is {self.state.value}")
+            raise Missing(
+                f"the status of {self.display_name} is not known: it is {self.state.value}"
+            )
         return self._status
 
     def field(self, name: str) -> Any:
@@ -255,7 +257,7 @@ class ClusterNode:
         """Raise StatusUnavailable if the node should have reported this field and did not."""
         if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
-                f"the {field_name} of {self.name} is not known: {why}",
+                f"the {field_name} of {self.display_name} is not known: {why}",
                 responded_before=self.has_reported and not self.known,
             )
 
@@ -285,6 +287,7 @@ class ClusterNode:
             self.node.pid if isinstance(self.node, HasPid) else None,
             exit=self.exit,
             forced_stop=self.forced_stop,
+            display_name=self.display_name,
         )
 
     def names(self) -> dict[str, Any]:
@@ -374,9 +377,9 @@ class ClusterNode:
     async def begin_incarnation(self, reason: str = "") -> Evidence:
         """Launch the program. `reason` explains an automatic restart."""
         if self.launch is None:
-            raise CannotRun(f"node {self.name} was never prepared")
+            raise CannotRun(f"node {self.display_name} was never prepared")
         if self.held_down:
-            return skipped(f"the control no-recovery keeps {self.name} down")
+            return skipped(f"the control no-recovery keeps {self.display_name} down")
         self._listener.before_start(self)
         self._listener.set_listed(self, True)
         self.forget()
@@ -388,7 +391,7 @@ class ClusterNode:
                 self.logged_before = self.log.size()
         if self.external and self.starts and self.state not in (_RUNNING, NodeState.PAUSED):
             # Its orchestrator reports a start seconds after the program may have begun to serve.
-            self._listener.emit("restarting", node=self.name)
+            self._listener.emit("restarting", node=self.display_name)
         ends, self._earlier_exit = self._ends, self.exit
         evidence = await self.node.start(launch)
         if self.external and self.host != self.placement.address:
@@ -424,7 +427,7 @@ class ClusterNode:
 
     def emit_version(self) -> None:
         """Report the current version. The first such event gives the version from the start."""
-        self._listener.emit("version", node=self.name, name=self.version)
+        self._listener.emit("version", node=self.display_name, name=self.version)
 
     async def stop(self) -> Evidence:
         self.forced_stop = ""
@@ -438,7 +441,7 @@ class ClusterNode:
         if is_forced and evidence.hold is not InjectionStatus.SKIPPED:
             self.had_forced_stop = True
             self.forced_stop = (
-                f"{self.name} did not exit in time after its stop signal, "
+                f"{self.display_name} did not exit in time after its stop signal, "
                 f"so planc killed it ({evidence.proof})"
             )
         return evidence
@@ -452,7 +455,9 @@ class ClusterNode:
         if self.restarting:
             self._listener.before_start(self)
             self.killed = True
-            evidence = installed(f"{self.name} had exited, and its automatic restart is cancelled")
+            evidence = installed(
+                f"{self.display_name} had exited, and its automatic restart is cancelled"
+            )
         else:
             self.killed = True
             self._ends += 1
@@ -469,9 +474,9 @@ class ClusterNode:
         try:
             answer = await self.ask(request, Scope(self.names()), 2.0, repeatable=False)
         except ProbeFailed as failure:
-            return indeterminate(f"{self.name} did not answer its hook {name!r}: {failure}")
+            return indeterminate(f"{self.display_name} did not answer its hook {name!r}: {failure}")
         behaviour = "misbehaves" if on else "is honest again"
-        proof = f"{self.name} answered {answer.status} to its hook {name!r} and {behaviour}"
+        proof = f"{self.display_name} answered {answer.status} to its hook {name!r} and {behaviour}"
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
     async def run_hook(
@@ -483,5 +488,7 @@ class ClusterNode:
     def emit_state(self, proof: str, **fields: Any) -> None:
         """Report that the node has started or gone down."""
         self._listener.set_listed(self, self.state in (NodeState.RUNNING, NodeState.PAUSED))
-        self._listener.emit("node", node=self.name, state=self.state.value, proof=proof, **fields)
+        self._listener.emit(
+            "node", node=self.display_name, state=self.state.value, proof=proof, **fields
+        )
         self._listener.changed()

@@ -31,7 +31,7 @@ def field_of_node(node: Any, name: str) -> Any:
             return str(node.placement.data)
         case "log":
             if node.placement.log is None:
-                raise Missing(f"the log of {node.name} is not a file on this backend")
+                raise Missing(f"the log of {node.display_name} is not a file on this backend")
             return str(node.placement.log)
         case "state":
             return node.state.value
@@ -72,6 +72,7 @@ class NodeSnapshot:
     """The id of its first process on this host, while it runs on `local` or `docker`."""
     exit: int | None = None
     forced_stop: str = ""
+    display_name: str = field(kw_only=True)
 
     def __repr__(self) -> str:
         return self.name
@@ -87,7 +88,9 @@ class NodeSnapshot:
     @property
     def status(self) -> Any:
         if not self.known:
-            raise Missing(f"the status of {self.name} is not known: it is {self.state.value}")
+            raise Missing(
+                f"the status of {self.display_name} is not known: it is {self.state.value}"
+            )
         return self.last
 
     def field(self, name: str) -> Any:
@@ -96,7 +99,7 @@ class NodeSnapshot:
     def address6(self) -> str:
         """Return its IPv6 address. Raises Missing if it has none."""
         if self.placement.address6 is None:
-            raise Missing(f"{self.name} has no IPv6 address here")
+            raise Missing(f"{self.display_name} has no IPv6 address here")
         return self.placement.address6
 
 

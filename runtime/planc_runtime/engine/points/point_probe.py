@@ -239,7 +239,7 @@ class PointProbe:
         await (self.faults.heal_all() if subject.recovering else self.send(subject.operation))
 
     async def _inject(self, kind: str, node: ClusterNode, **options: str) -> None:
-        target = NamedValue(NodeSet((node,), single=True), node.name)
+        target = NamedValue(NodeSet((node,), single=True), node.display_name)
         params = {name: value for name, value in options.items() if value}
         await self.injectors().perform(Fault(kind, (target,), params=params))
 

@@ -36,7 +36,7 @@ class HookRunner:
     async def run(self, node: ClusterNode, name: str, undo: bool, expect_outage: bool) -> Evidence:
         """Run a hook or its undo. With `expect_outage`, the node must then stop responding."""
         hook = node.hooks[name]
-        what = f"the {'undo of the ' * undo}hook `{name}` of {node.name}"
+        what = f"the {'undo of the ' * undo}hook `{name}` of {node.display_name}"
         # The kernel accepts connections for a paused process.
         ready = node.service.ready
         is_blind = name == "pause" and (ready is None or isinstance(ready.probe, TcpOpen))
@@ -51,12 +51,12 @@ class HookRunner:
             is_down = outage.done() and outage.exception() is None
             # A request that ends its server may never get a response.
             if is_down and (succeeded or isinstance(hook.request, Http)):
-                return installed(f"{what} {result}, and {node.name} stopped being ready")
+                return installed(f"{what} {result}, and {node.display_name} stopped being ready")
         finally:
             outage.cancel()
             await asyncio.gather(outage, return_exceptions=True)
             node.failed_probe = ""
-        still_ready = f", but {node.name} was still ready {OUTAGE_TIMEOUT:g} s later"
+        still_ready = f", but {node.display_name} was still ready {OUTAGE_TIMEOUT:g} s later"
         return indeterminate(f"{what} {result}{still_ready * succeeded}")
 
     async def _wait_for_outage(self, node: ClusterNode) -> None:
@@ -86,7 +86,7 @@ class HookRunner:
                     answer = await client.ask(sent, TIMEOUT, repeatable=False)
                 if 200 <= answer.status < 300:
                     return True, f"got the status {answer.status}"
-                response = step_exchange(sent, node.name, fields_of(answer)).response
+                response = step_exchange(sent, node.display_name, fields_of(answer)).response
                 return False, f"got the status {response}"
         except TimeoutError:
             return False, f"did not end within {TIMEOUT:g} s"

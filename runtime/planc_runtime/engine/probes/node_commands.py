@@ -74,7 +74,7 @@ class NodeCommands:
                 if (result := await world.run_in_node(node.machine, inside)) is not None:
                     return result
             except CannotRun as error:
-                raise StepFailed(f"{argv[0]} on {node.name}: {error.message}") from None
+                raise StepFailed(f"{argv[0]} on {node.display_name}: {error.message}") from None
         if not isinstance(world, CanExec):
             # The program cannot enter the node's host, but it must act on that node's files.
             return await run_locally(program, node.launch.cwd or node.placement.data)
@@ -83,7 +83,7 @@ class NodeCommands:
                 command = HostCommand(program, output, errors, launch=node.launch)
                 running = await world.exec_command(node.machine, command)
             except CannotRun as error:
-                raise StepFailed(f"{argv[0]} on {node.name}: {error.message}") from None
+                raise StepFailed(f"{argv[0]} on {node.display_name}: {error.message}") from None
             try:
                 status = await running.wait()
             except BaseException:

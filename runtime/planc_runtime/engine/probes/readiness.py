@@ -112,13 +112,13 @@ class Readiness:
             if not done and not is_optional:
                 extension = await self.extender.extend(began, within, attempt, _EXTENSION_PAUSE)
                 if extension is not None and probe_task in done:
-                    self.extender.mention(f"the start of {node.name}", within, extension)
+                    self.extender.mention(f"the start of {node.display_name}", within, extension)
             if probe_task in done:
                 probe_task.result()
                 return
             if exit_task in done:
                 status = _describe_exit(exit_task.result())
-                ended = f"node {node.name} ended before it was ready, with {status}"
+                ended = f"node {node.display_name} ended before it was ready, with {status}"
                 if raised := self._fatal_exception(node):
                     raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
                 raise CannotRun(ended, help=log_tail(node))
@@ -128,7 +128,7 @@ class Readiness:
             message = self._wrong_address(node, ready.probe) or waiting.last
             fix = suggest_fix(message)
             raise CannotRun(
-                f"node {node.name} was not ready within {within:g} s: {message}",
+                f"node {node.display_name} was not ready within {within:g} s: {message}",
                 help="\n".join(
                     filter(None, (fix and f"{self._line(node)}: {fix}", log_tail(node)))
                 ),

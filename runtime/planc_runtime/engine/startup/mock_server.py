@@ -81,6 +81,10 @@ class MockServer:
         return self._mock.name
 
     @property
+    def display_name(self) -> str:
+        return self.name
+
+    @property
     def machine(self) -> str:
         """The name of the mock's host."""
         return f"mock-{self.name}"

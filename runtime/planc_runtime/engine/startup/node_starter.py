@@ -90,12 +90,15 @@ class NodeStarter:
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             result = await self.commands.run_on_node(node, argv)
         except StepFailed as error:
-            raise CannotRun(f"the setup command of node {node.name}: {error.message}") from None
+            raise CannotRun(
+                f"the setup command of node {node.display_name}: {error.message}"
+            ) from None
         if result["exit"] != 0:
             output = (result["errors"] or result["output"]).strip()
             late_file = next((name for name in node.launch.files if name in output), "")
             raise CannotRun(
-                f"the setup command of node {node.name} ended with {result['exit']}: {output}",
+                f"the setup command of node {node.display_name} ended with {result['exit']}: "
+                f"{output}",
                 help=late_file
                 and f"{self.config.line(node.service.location)}: "
                 f"{late_file} is written after `setup`; "

@@ -54,7 +54,9 @@ class StartWaiter:
     async def _name_awaited(self, nodes: Sequence[ClusterNode], report: ImageProgress) -> None:
         await asyncio.sleep(NOTICE_AFTER)
         while True:
-            if names := [each.name for each in nodes if each in self._starting or each.restarting]:
+            if names := [
+                each.display_name for each in nodes if each in self._starting or each.restarting
+            ]:
                 return report(f"waiting for {', '.join(names)} to be ready", True)
             await asyncio.sleep(_POLL)
 
@@ -144,7 +146,8 @@ class StartWaiter:
         busy = any(each.running and not each.restarts.streak for each in self._starting - {node})
         if not busy and self.context.now() - self._progress > within and node.restarting:
             raise CannotRun(
-                f"node {node.name} is in a crash loop: it was not ready within {within:g} s and "
+                f"node {node.display_name} is in a crash loop: "
+                f"it was not ready within {within:g} s and "
                 f"exited {node.restarts.attempts + 1} times, "
                 f"last with {describe_exit(node.node.exit_status)}",
                 help=log_tail(node),
@@ -158,11 +161,11 @@ class StartWaiter:
                     await self.supervisor.wait_restarted(node)
         except TimeoutError:
             attempts = f" and {node.restarts.attempts} restarts" if node.restarts.attempts else ""
-            message = f"the job {node.name} did not complete within {within:g} s{attempts}"
+            message = f"the job {node.display_name} did not complete within {within:g} s{attempts}"
             raise CannotRun(message, help=log_tail(node)) from None
         if not node.completed:
             attempts = f" after {node.restarts.attempts} restarts" if node.restarts.attempts else ""
             status = describe_exit(node.node.exit_status)
             raise CannotRun(
-                f"the job {node.name} failed with {status}{attempts}", help=log_tail(node)
+                f"the job {node.display_name} failed with {status}{attempts}", help=log_tail(node)
             )

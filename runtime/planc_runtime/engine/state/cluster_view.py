@@ -61,7 +61,7 @@ class ClusterView:
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
             if why is not None:
-                reasons[node] = f"{node.name}: {why}"
+                reasons[node] = f"{node.display_name}: {why}"
         return reasons
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:

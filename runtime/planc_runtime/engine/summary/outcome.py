@@ -128,7 +128,7 @@ class ScenarioOutcome:
         self._mention_rejected_load()
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
-                summary.because += f"\n{node.name} was not ready: {node.failed_probe}"
+                summary.because += f"\n{node.display_name} was not ready: {node.failed_probe}"
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             self._mention_logs(failed)
 
@@ -140,7 +140,7 @@ class ScenarioOutcome:
         summary, folder = self.recorder.summary, self.config.folder
         times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
         logs = [
-            Log(node.name, node.save_log(), times.get(node.log_path.name, LogSizes()))
+            Log(node.display_name, node.save_log(), times.get(node.log_path.name, LogSizes()))
             for node in self.topology.nodes()
         ]
         ready = self.phases.ready_at
@@ -238,7 +238,7 @@ class ScenarioOutcome:
         summary.errors = self.config.errors.ranked(self._settled_at)
         summary.duration = self.phases.now()
         summary.faults = [error.record for error in self.faults.all]
-        summary.killed_nodes = [e.machine for e in self.topology.nodes() if e.had_forced_stop]
+        summary.killed_nodes = [e.display_name for e in self.topology.nodes() if e.had_forced_stop]
         summary.exits = [each.summary() for each in self.exits.all]
         for workload in dict.fromkeys(self.phases.workloads):
             summary.remarks += status_remarks(workload, self.oplog.history.operations)
@@ -259,7 +259,7 @@ class ScenarioOutcome:
         summary.workloads = [_workload(load) for load in loads]
         summary.nodes = [
             NodeSummary(
-                name=node.name,
+                name=node.display_name,
                 service=node.service.name,
                 address=node.placement.address,
                 log=f"logs/{node.save_log().name}",

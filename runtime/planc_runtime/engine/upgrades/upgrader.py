@@ -81,7 +81,7 @@ class Upgrader:
         batches = [found] if upgrade.at_once and found else [{n: v} for n, v in found.items()]
         for done, batch in enumerate(batches):
             began = self.context.now()
-            waiting = ", ".join(node.name for node in batch)
+            waiting = ", ".join(node.display_name for node in batch)
             entry.progress = f"the new version of {waiting} was not ready yet"
             await self._replace(batch, upgrade)
             if every is not None and done + 1 < len(batches):
@@ -134,10 +134,10 @@ class Upgrader:
         # The healing of another fault may start the node again while it is being stopped.
         while node.state in UP or node.restarting:
             if (await node.stop()).hold is InjectionStatus.INDETERMINATE:
-                raise CannotRun(f"{node.name} could not be stopped for its upgrade")
+                raise CannotRun(f"{node.display_name} could not be stopped for its upgrade")
         node.forget()
         self._switch(node, new, upgrade)
-        evidence = installed(f"{node.name} changed from {old} to {new.name}")
+        evidence = installed(f"{node.display_name} changed from {old} to {new.name}")
         return CallbackHandle(evidence, partial(_outcome, node))
 
     def _switch(self, node: ClusterNode, new: NodeVersion, upgrade: Upgrade) -> None:
@@ -160,7 +160,9 @@ class Upgrader:
                 return
             except CannotRun as error:
                 others = self._faults_since(began, own)
-                message = f"{node.name} did not get ready as {node.version}: {error.message}"
+                message = (
+                    f"{node.display_name} did not get ready as {node.version}: {error.message}"
+                )
                 exited = node.state not in UP and not node.killed and not node.restarting
                 if not others or exited:
                     raise StepFailed(message, help=error.help or log_tail(node)) from None
@@ -192,12 +194,12 @@ class Upgrader:
 
 async def _outcome(node: ClusterNode) -> Evidence:
     if node.running or node.completed:
-        return installed(f"{node.name} runs {node.version}")
-    return skipped(f"{node.name} is {node.state.value}")
+        return installed(f"{node.display_name} runs {node.version}")
+    return skipped(f"{node.display_name} is {node.state.value}")
 
 
 def _why_nothing_changes(nodes: Sequence[ClusterNode], upgrade: Upgrade) -> str:
-    names = ", ".join(node.name for node in nodes)
+    names = ", ".join(node.display_name for node in nodes)
     if not any(node.starts for node in nodes):
         return f"{names} never ran"
     if upgrade.version is None:

@@ -107,13 +107,14 @@ def _check_compatible(node: ClusterNode, service: Service, changes: Version) -> 
     ports: Mapping[str, int] = node.service.ports
     if service.ports != ports or set(service.tls) != set(node.service.tls):
         raise CannotRun(
-            f"{node.name} cannot be upgraded from {node.service.name} to {service.name}, "
+            f"{node.display_name} cannot be upgraded from {node.service.name} to {service.name}, "
             "because the two services declare different ports",
             help="a node keeps its address and ports; declare the same `ports` in both",
         )
     for name in changes.params:
         if name not in service.params:
             raise CannotRun(
-                f"{node.name} runs the service {service.name}, which has no parameter `{name}`",
+                f"{node.display_name} runs the service {service.name}, "
+                f"which has no parameter `{name}`",
                 help=f"declare it with `param {name} = DEFAULT`, or set a variable with `env`",
             )

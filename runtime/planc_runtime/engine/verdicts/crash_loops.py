@@ -58,11 +58,13 @@ class CrashLoops:
                 self._fail(node, self.supervisor.errors[node])
             elif self._is_looping(node, ended):
                 count = len(self._exits_of(node))
-                self._fail(node, f"{node.name} exited {count} times, and no fault explains it")
+                self._fail(
+                    node, f"{node.display_name} exited {count} times, and no fault explains it"
+                )
             if exits := self._exits_of(node):
                 times = "once" if node.restarts.total == 1 else f"{node.restarts.total} times"
                 summary.remarks.append(
-                    f"{node.name} was restarted automatically {times}; "
+                    f"{node.display_name} was restarted automatically {times}; "
                     f"it last {exits[-1].description}"
                 )
 
@@ -89,7 +91,9 @@ class CrashLoops:
         return goes_on or len(unexplained) >= LOOP
 
     def _exits_of(self, node: ClusterNode) -> list[NodeExit]:
-        return [each for each in self.exits.all if each.restarted and each.node == node.machine]
+        return [
+            each for each in self.exits.all if each.restarted and each.node == node.display_name
+        ]
 
     def _explains(self, node: ClusterNode, at: float) -> bool:
         """Return whether start-up or a fault explains an exit at this time."""

@@ -251,13 +251,8 @@ class HistoryChecks:
         )
         began = min((o.invoked for history in histories for o in history), default=0.0)
         for cluster in clusters if len(clusters) > 1 else ():
-            nodes = {node.name for node in self.topology.nodes_of(cluster)}
-            # An operation that went through a balancer has no node.
-            loads = {each.name for each in self.phases.workloads if each.on.name == cluster}
-            own = [
-                History([o for o in h if o.node in nodes or (o.node == "" and o.workload in loads)])
-                for h in histories
-            ]
+            nodes = {node.display_name for node in self.topology.nodes_of(cluster)}
+            own = [History([o for o in each if o.cluster == cluster]) for each in histories]
             restarts = [
                 fault
                 for fault in self._faults()

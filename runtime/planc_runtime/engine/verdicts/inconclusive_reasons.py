@@ -171,7 +171,7 @@ class InconclusiveReasons:
         """
         hang_ups = [each.record for each in self.faults.all if each.kind == "hang_up"]
         given_up = {
-            (o.f, o.node): o.invoked
+            (o.f, o.cluster, o.node): o.invoked
             for o in reversed(sent)
             if o.reply_class is ReplyClass.TIMEOUT
             or any(each.met and _overlaps(o, each.start, each.end or inf) for each in hang_ups)
@@ -181,7 +181,7 @@ class InconclusiveReasons:
         calls = (each for (owner, _), each in self.oplog.calls.items() if owner is client)
         loads = (o for o in self.oplog.history if clients.get(o.workload) is client)
         return any(
-            o.reply_class in SERVED and o.invoked >= given_up.get((o.f, o.node), inf)
+            o.reply_class in SERVED and o.invoked >= given_up.get((o.f, o.cluster, o.node), inf)
             for o in chain(loads, *calls)
         )
 

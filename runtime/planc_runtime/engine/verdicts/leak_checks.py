@@ -40,7 +40,9 @@ class _Series:
         trends = list(map(trend_of, columns))
         at = trends.index(max(trends, key=list(Trend).index))
         is_per_node = len(columns) == len(subject.nodes) > 1
-        name = f"{subject.text} on {subject.nodes[at].name}" if is_per_node else subject.text
+        name = (
+            f"{subject.text} on {subject.nodes[at].display_name}" if is_per_node else subject.text
+        )
         return trends[at], name, columns[at]
 
     def doubt(self) -> str:

@@ -90,7 +90,7 @@ class LogChecks:
             self.log_timestamps.record_size(node)
         log_sizes = read_arrivals(self.config.folder / "arrivals.jsonl")
         return [
-            Log(node.name, node.save_log(), log_sizes.get(node.log_path.name, LogSizes()))
+            Log(node.display_name, node.save_log(), log_sizes.get(node.log_path.name, LogSizes()))
             for node in nodes
             # A spare that was never started has no log yet.
             if node.starts or node.log.exists()

@@ -162,7 +162,7 @@ class MeasureChecks:
         """Return why the end of a window is unknown, if a healthy node stopped responding."""
         timeline = self.phases.timeline()
         own_faults = replace(
-            timeline, faults=[f for f in timeline.faults if node.name in f.targets]
+            timeline, faults=[f for f in timeline.faults if node.display_name in f.targets]
         )
         failed = [
             reading
@@ -172,7 +172,8 @@ class MeasureChecks:
         if not node.running or len(failed) < 2:
             return ""
         return (
-            f"the metrics of {node.name} could not be read from {failed[0].moment:.3f} s on "
+            f"the metrics of {node.display_name} could not be read "
+            f"from {failed[0].moment:.3f} s on "
             f"({failed[-1].reason}); check `metrics` of its service, or wait until it is ready"
         )
 

@@ -66,10 +66,10 @@ class Meetings:
         return (o for o in self.oplog.history if o.workload)
 
     def _have_met_on_a_node(self) -> bool:
-        busy: dict[str | None, float] = {}
+        busy: dict[tuple[str | None, str], float] = {}
         for o in self._of_loads():
             if o.node is not None and o.completed is not None and kind_of(o) != FLOW:
-                if o.invoked < busy.get(o.node, -inf):
+                if o.invoked < busy.get((o.cluster, o.node), -inf):
                     return True
-                busy[o.node] = o.completed
+                busy[o.cluster, o.node] = o.completed
         return False

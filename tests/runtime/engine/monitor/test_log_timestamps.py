@@ -65,7 +65,7 @@ def test_the_merged_log_has_all_lines_in_time_order(tmp_path: Path) -> None:
         sizes[name] = sizes.get(name, 0) + len(text)
         arrivals.grew(f"{name}.log", sizes[name], now)
     arrivals.close()
-    write_merged_log(tmp_path)
+    write_merged_log(tmp_path, (), {})
     assert (tmp_path / "log.txt").read_text().splitlines() == [
         "    1.000000  n1   asks",
         "    1.500000  n10  answers",

@@ -10,13 +10,18 @@ from typing import Any
 import pytest
 
 from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.cluster_tag import ClusterTag
+from planc_runtime.report.node_role_timeline import DOWN, read_events
+from planc_runtime.report.operation_columns import read_columns
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
 from support.running import ran
 
 STORE = """import asyncio, json
 
 async def main(node):
-    values, mode = {}, node.params["mode"]
+    values, mode, ended = {}, node.params["mode"], asyncio.Event()
     print("started in mode", mode, flush=True)
 
     async def serve(reader, writer):
@@ -30,15 +35,17 @@ async def main(node):
             if method == "PUT":
                 values[path] = json.loads(await reader.readexactly(length[0]))["value"]
             if path == "/exit":
-                raise SystemExit(3)
-            await asyncio.sleep(0.002)
-            status = 500 if mode == "broken" and path != "/health" else 200
+                ended.set()
+            await asyncio.sleep(60 if mode == "silent" and "values" in path else 0.002)
             body = json.dumps({"value": values.get(path), "mode": mode}).encode()
-            head = b"HTTP/1.1 %d X\\r\\ncontent-length: %d\\r\\n\\r\\n" % (status, len(body))
+            if path == "/metrics":
+                body = b"# TYPE writes_total counter\\nwrites_total %d\\n" % len(values)
+            head = b"HTTP/1.1 200 OK\\r\\ncontent-length: %d\\r\\n\\r\\n" % len(body)
             writer.write(head + body)
 
     await asyncio.start_server(serve, node.address, 8000)
-    await asyncio.Future()
+    await ended.wait()
+    raise SystemExit(3)
 """
 HEAD = """plan "Two stores"
 
@@ -48,12 +55,14 @@ service store {
   param  mode = "healthy"
   ready  GET "/health" on http within 10s
   status GET "/health" on http
+  metrics GET "/metrics" on http
 }
 
 client kv over http on port http {
   read(k)     GET "/values/{k}" returns json.value
   write(k, v) PUT "/values/{k}" json { value: v }
   mode()      GET "/mode" returns json.mode
+  exit()      GET "/exit"
   visit(k)    flow {
     call read(k)
   }
@@ -145,3 +154,98 @@ def test_a_cluster_that_the_scenario_declares_counts_from_the_start(run: Run) ->
   expect history is linearizable""")
 
     assert {row["cluster"] for row in rows("history.jsonl")} == {"orders"}
+
+
+def results(summary: ScenarioSummary) -> list[str]:
+    return [each.result.value for each in summary.expectations]
+
+
+def test_every_record_names_the_cluster(run: Run) -> None:
+    summary = run("""
+  mortal
+  run buying, browsing for 3s {
+    at 1s  crash users.n1 for 200ms
+  }
+  let ended = call kv.exit() on users.n1
+  wait 1s
+  call kv.mode() on users.n1""")
+
+    assert [each.name for each in summary.nodes] == ["orders.n1", "users.n1"]
+    assert [each.targets for each in summary.faults] == [["users.n1"]]
+    assert [each.node for each in summary.exits] == ["users.n1"]
+    assert {each.node for each in summary.errors} == {"users.n1"}
+    assert "connection refused on users.n1" in summary.because
+    events = [each for each in rows("events.jsonl") if each["kind"] in ("node", "status")]
+    assert {each["node"] for each in events} == {"orders.n1", "users.n1"}
+    assert "  orders.n1  started" in stored("log.txt").read_text()
+
+
+def test_the_report_has_a_lane_for_each_node(run: Run) -> None:
+    summary = run("  run buying, browsing for 3s {\n    at 1s  crash users.n1 for 200ms\n  }")
+
+    lanes = read_events(stored("events.jsonl").parent, summary).lanes
+    columns = read_columns(stored("history.jsonl"))
+
+    was_down = {lane.node: lane.at(summary.faults[0].start + 0.1).role == DOWN for lane in lanes}
+    assert was_down == {"orders.n1": False, "users.n1": True}
+    assert {columns.words.texts[each] for each in columns.node} == {"orders.n1", "users.n1"}
+
+
+def test_nodes_of_two_clusters_are_not_equal(run: Run) -> None:
+    assert results(run("  expect orders.n1 == users.n1")) == ["failed"]
+
+
+def test_each_node_has_its_own_share_of_requests(run: Run) -> None:
+    summary = run("  run buying, browsing for 2s\n  expect share of requests per node < 60%")
+
+    assert results(summary) == ["passed"]
+
+
+def test_a_metric_is_measured_on_each_node(run: Run) -> None:
+    summary = run("""
+  run buying for 3s
+  expect increase of metric "writes_total" of orders.n1, users.n1 < 5""")
+
+    assert results(summary) == ["failed"]
+
+
+def test_data_in_another_cluster_is_no_evidence_of_durability(run: Run) -> None:
+    summary = run("""
+  call kv.write("kept", 1) on orders.n1
+  crash users.n1 for 200ms
+  wait 1s
+  call kv.write("late", 2) on users.n1
+  expect no acknowledged write is lost""")
+
+    assert results(summary) == ["inconclusive"]
+
+
+def test_an_answer_of_another_cluster_does_not_excuse_timeouts(run: Run) -> None:
+    head = HEAD.replace("cluster users {", 'cluster users {\n  set   mode = "silent"')
+
+    summary = run("  run buying, browsing for 2s\n  expect orders.n1.running", head)
+
+    assert [each.kind for each in summary.reasons] == [ResultKind.WORKLOAD_UNANSWERED]
+
+
+def test_final_reads_of_another_cluster_are_not_in_the_history_of_a_workload() -> None:
+    def operation(f: str, workload: str, cluster: str) -> Operation:
+        return Operation(0, 0, f, (), 0.0, 0.0, workload=workload, node="n1", cluster=cluster)
+
+    own = [operation("increment", "counting", "orders"), operation("final_read", "", "orders")]
+    history = History([*own, operation("final_read", "", "users")])
+
+    assert history.of_workload("counting").operations == own
+
+
+@pytest.mark.parametrize(
+    ("tag", "node", "displayed"),
+    [
+        (ClusterTag("db"), "n1", "n1"),
+        (ClusterTag("db", is_displayed=True), "n1", "db.n1"),
+        (ClusterTag("db", is_displayed=True), "db", "db"),
+        (ClusterTag("db", is_displayed=True), "", ""),
+    ],
+)
+def test_display_names(tag: ClusterTag, node: str, displayed: str) -> None:
+    assert tag.display_name(node) == displayed
