@@ -350,6 +350,10 @@ class DockerWorld(WatchedWorld):
         stores = self._instrumentation.stores(node)
         return await self._faults.cut_power(self._nodes[node], stores, in_use, pattern, chosen)
 
+    def calls(self) -> list[tuple[str, str]] | None:
+        """See `ObservesCalls`."""
+        return self.network.calls()
+
     def set_names(
         self,
         groups: Mapping[str, Sequence[str]],

@@ -8,6 +8,8 @@ import contextlib
 import os
 import socket
 import sys
+from collections.abc import Iterable, Mapping
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -58,11 +60,29 @@ class ContainerNetwork(NetnsNetwork):
         hosts = ((self.host_of(source), self.host_of(target)) for source, target in pairs)
         return frozenset(e for e in hosts if e[0] != e[1]) if self.owners else pairs
 
+    def calls(self) -> list[tuple[str, str]] | None:
+        """See `ObservesCalls`."""
+        calls = super().calls()
+        return None if calls is None else calls_of_nodes(calls, self.owners)
+
     def reserve(self, name: str) -> tuple[str, str | None]:
         """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
         number = self.rpc.request("number", name=self.host_of(name))
         ipv4_only = self.address6(TESTER) is None
         return str(NETWORK[number]), None if ipv4_only else str(NETWORK6[number])
+
+
+def calls_of_nodes(
+    calls: Iterable[tuple[str, str]], owners: Mapping[str, str]
+) -> list[tuple[str, str]]:
+    """Attribute the calls of a host to all of its nodes, which may also call each other unseen."""
+
+    def nodes_on(host: str) -> list[str]:
+        return [host, *(node for node, owner in owners.items() if owner == host)]
+
+    hosts = {*calls, *((owner, owner) for owner in owners.values())}
+    pairs = (product(nodes_on(source), nodes_on(target)) for source, target in hosts)
+    return sorted(pair for each in pairs for pair in each if pair[0] != pair[1])
 
 
 async def open_network(

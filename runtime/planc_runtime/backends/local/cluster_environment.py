@@ -289,6 +289,10 @@ class LocalWorld(WatchedWorld):
         found = (procfs.listening(pid) for pid in self._pids(self._nodes[node]))
         return sorted({endpoint for endpoints in found for endpoint in endpoints})
 
+    def calls(self) -> list[tuple[str, str]] | None:
+        """See `ObservesCalls`."""
+        return self._network.calls() if isinstance(self._network, NetnsNetwork) else None
+
     def set_names(
         self,
         groups: Mapping[str, Sequence[str]],

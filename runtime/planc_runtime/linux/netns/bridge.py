@@ -162,6 +162,17 @@ class Bridge:
         pairs = {key: struct.unpack("=II", key) for key in counts}
         return {(ports[a], ports[b]): counts[key] for key, (a, b) in pairs.items()}
 
+    def calls(self) -> list[Pair] | None:
+        """Return the pairs of hosts between which a SYN or a datagram was sent, if it is known."""
+        keys = None if isinstance(self._links, OSError) else self._links.calls()
+        if keys is None:
+            return None
+        macs = {host.mac: host.name for host in self.hosts.values()}
+        ports = {host.port: host.name for host in self.hosts.values()}
+        if any(mac not in macs or port not in ports for port, mac in keys):
+            return None  # A node has changed its MAC address, so a caller is unknown.
+        return sorted((macs[mac], ports[port]) for port, mac in keys)
+
     def refuse(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
         """Make the target of each pair in `add` reset new connections from the source."""
         changes: dict[str, tuple[list[bytes], list[bytes]]] = {}

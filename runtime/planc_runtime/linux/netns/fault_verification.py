@@ -23,6 +23,7 @@ from planc_runtime.interfaces.fault_evidence import (
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.linux.netns.bridge import Pair
 from planc_runtime.linux.netns.link_rule_merging import shape_of
+from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 
 if TYPE_CHECKING:
     from planc_runtime.linux.netns.network import NetnsNetwork
@@ -32,8 +33,6 @@ PROBE_TIMEOUT = 5.0
 host may be busy, and only a failed verification waits this long.
 """
 _SHOWN = 4
-DISCARD_PORT = 9
-"""The port for connection attempts. It does not matter whether anything listens on it."""
 
 
 async def verify(

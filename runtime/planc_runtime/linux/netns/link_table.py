@@ -3,16 +3,22 @@
 It drops the frames of the pairs of ports in the set `cut`. It also drops what the switch delivers:
 marked frames, and the multicast frames of pairs in the set `led`. IGMP and MLD reports are dropped
 first and not counted, because they are not traffic of the system.
+
+Before any of that, the kernel adds both ends of each SYN and UDP datagram to the set `calls`.
 """
 
 from __future__ import annotations
 
+import socket
 import struct
 
 from planc_runtime.linux.netns import ethernet_frames, nftables
 from planc_runtime.linux.netns.nftables import register
+from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 
 _BEFORE_STEERING = -2
+_CALL = struct.Struct("=I6s2x")
+"""The outgoing port and the sender's MAC address. Steering can hide the incoming port."""
 
 
 class LinkTable(nftables.Table):
@@ -20,6 +26,15 @@ class LinkTable(nftables.Table):
         super().__init__(family, "planc_links")
         for name in ("cut", "led"):
             self.add_set(name, 8)
+        self._records_calls = True
+        try:
+            self.add_set("calls", _CALL.size, dynamic=True)
+        except OSError:
+            self._records_calls = False
+
+    def calls(self) -> list[tuple[int, bytes]] | None:
+        """Return the called ports with each caller's MAC address, or None if none are recorded."""
+        return list(map(_CALL.unpack, self.counts("calls"))) if self._records_calls else None
 
     def attach(self, veth: str, port: int) -> None:
         """Filter the frames of a new port of the bridge."""
@@ -35,6 +50,24 @@ class LinkTable(nftables.Table):
         self.add_chain(chain, hook, *rules[0], nftables.drop(), device=device)
         for rule in rules[1:]:
             self.add_rule(chain, *rule, nftables.drop())
+        sender = nftables.payload(nftables.LINK_HEADER, 6, 6, register(2))
+        record = (*ports, sender, nftables.insert("calls", register(1)))
+        try:
+            self.prepend_rules(chain, [(*match, *record) for match in _match_calls()])
+        except OSError:
+            # Link faults must also work on a kernel that rejects these rules.
+            self._records_calls = False
+
+
+def _match_calls() -> list[tuple[bytes, ...]]:
+    """Match datagrams, and SYNs other than the probes that verify a fault."""
+    syn = nftables.match_syn()
+    for port_offset in (0, 2):
+        syn += (
+            nftables.payload(nftables.TRANSPORT_HEADER, port_offset, 2, register(0)),
+            nftables.differs(register(0), struct.pack("!H", DISCARD_PORT)),
+        )
+    return [syn, nftables.match_protocol(socket.IPPROTO_UDP)]
 
 
 class _InBridge(LinkTable):

@@ -148,6 +148,16 @@ class NetnsNetwork:
             return cut_connections(self.rpc, self.seed, pairs, rule, {})
         return await impair(self, pairs, rule)
 
+    def calls(self) -> list[tuple[str, str]] | None:
+        """See `ObservesCalls`."""
+        try:
+            called = self.rpc.request("calls")
+        except NetnsError:
+            return None
+        if called is None:
+            return None
+        return [(source, target) for source, targets in called.items() for target in targets]
+
     def set_names(
         self,
         groups: Mapping[str, Sequence[str]],

@@ -46,7 +46,7 @@ _NEW_ELEMENT, _GET_ELEMENT, _DEL_ELEMENT = 12, 13, 14
 _CONCATENATED = (9 << 6) | 9
 """A key type that only the `nft` program uses, when it lists the set."""
 _DROP, _ACCEPT = 0, 1
-_OWNED_TABLE, _SET_WITH_TIMEOUTS = 0x2, 0x10
+_OWNED_TABLE, _SET_WITH_TIMEOUTS, _SET_FILLED_BY_RULES = 0x2, 0x10, 0x20
 _RESET = 1
 _ELEMENT_HEAD = 12
 """The offset of the key in a set element, after three nested attribute headers."""
@@ -78,6 +78,10 @@ def equals(source: int, data: bytes) -> bytes:
     return expression("cmp", big(1, source), big(2, 0), nested(3, attribute(1, data)))
 
 
+def differs(source: int, data: bytes) -> bytes:
+    return expression("cmp", big(1, source), big(2, 1), nested(3, attribute(1, data)))
+
+
 def masked(source: int, mask: bytes) -> bytes:
     """Keep only some bits of a register."""
     return expression(
@@ -92,6 +96,11 @@ def masked(source: int, mask: bytes) -> bytes:
 
 def lookup(name: str, source: int) -> bytes:
     return expression("lookup", text(1, name), big(2, source))
+
+
+def insert(name: str, source: int) -> bytes:
+    """Add a key to a set that was created as `dynamic`."""
+    return expression("dynset", text(1, name), big(3, 0), big(4, source))
 
 
 def load(data: bytes, into: int) -> bytes:
@@ -178,10 +187,16 @@ class Table(Netlink):
         self.commit([self._message(_DEL_TABLE, 0, self._name_attribute)])
 
     def add_set(
-        self, name: str, key_length: int, *, key_type: int = _CONCATENATED, timeouts: bool = False
+        self,
+        name: str,
+        key_length: int,
+        *,
+        key_type: int = _CONCATENATED,
+        timeouts: bool = False,
+        dynamic: bool = False,
     ) -> None:
         self._ids += 1
-        flags = _SET_WITH_TIMEOUTS if timeouts else 0
+        flags = (_SET_WITH_TIMEOUTS if timeouts else 0) | (_SET_FILLED_BY_RULES if dynamic else 0)
         body = text(2, name) + big(3, flags) + big(4, key_type) + big(5, key_length)
         self.commit(
             [self._message(_NEW_SET, CREATE, self._name_attribute + body + big(10, self._ids))]
@@ -202,6 +217,10 @@ class Table(Netlink):
     def add_rule(self, chain: str, *rule: bytes) -> None:
         """Append a rule to a chain."""
         self.commit([self._rule(chain, rule)])
+
+    def prepend_rules(self, chain: str, rules: Iterable[tuple[bytes, ...]]) -> None:
+        """Put rules before those of a chain, in reverse order."""
+        self.commit([self._rule(chain, rule, CREATE) for rule in rules])
 
     def change(self, name: str, add: Iterable[bytes], remove: Iterable[bytes]) -> None:
         """Add and remove the keys of a set atomically. The counters of new keys start at 0."""
@@ -253,9 +272,9 @@ class Table(Netlink):
         if code:
             raise OSError(code, os.strerror(code), "nf_tables")
 
-    def _rule(self, chain: str, rule: tuple[bytes, ...]) -> bytes:
+    def _rule(self, chain: str, rule: tuple[bytes, ...], flags: int = CREATE | APPEND) -> bytes:
         body = self._name_attribute + text(2, chain) + nested(4, *rule)
-        return self._message(_NEW_RULE, CREATE | APPEND, body)
+        return self._message(_NEW_RULE, flags, body)
 
     def _elements(self, kind: int, flags: int, name: str, elements: list[bytes]) -> bytes:
         return self._message(

@@ -18,14 +18,11 @@ from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.linux.netns import ethernet_frames
-from planc_runtime.linux.netns.fault_verification import (
-    DISCARD_PORT,
-    PROBE_TIMEOUT,
-    describe_links,
-)
+from planc_runtime.linux.netns.fault_verification import PROBE_TIMEOUT, describe_links
 from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
 from planc_runtime.linux.netns.link_rule_merging import shape_of
 from planc_runtime.linux.netns.port_filter import CUT_FROM, CUT_TO, REFUSED_TO, Entry
+from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 from planc_runtime.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:

@@ -6,6 +6,8 @@ import socket
 
 ETHERTYPE = 0x88B5
 """The first IEEE 802 EtherType for local experiments."""
+DISCARD_PORT = 9
+"""The port of the TCP probes. It does not matter whether anything listens on it."""
 _SOL_PACKET, _IGNORE_OUTGOING = 263, 23
 
 

@@ -222,6 +222,15 @@ class NetnsServer:
         packets = {"cut": self._bridge.cut_packets, "refuse": self._bridge.refused_packets}[what]()
         return [[*pair, count] for pair, count in packets.items()], []
 
+    def _do_calls(self) -> Reply:
+        """Return the called hosts by caller, or None if they are unknown or too many to send."""
+        if (pairs := self._bridge.calls()) is None:
+            return None, []
+        called: dict[str, list[str]] = {}
+        for source, target in pairs:
+            called.setdefault(source, []).append(target)
+        return (called if len(json.dumps(called)) < MAX_MESSAGE // 2 else None), []
+
     def _do_shape(self, rules: list[tuple[str, str, dict[str, Any] | None]], seed: str) -> Reply:
         self._steering.shape([((a, b), rule) for a, b, rule in rules], seed)
         return None, []

@@ -22,11 +22,11 @@ from planc_runtime.backends.kubernetes.pod_tracker import PodTracker
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.linux.netns.fault_verification import (
-    DISCARD_PORT,
     PROBE_TIMEOUT,
     describe_links,
 )
 from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
+from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 
 _PROBE_INTERVAL = 0.05
 
