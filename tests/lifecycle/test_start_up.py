@@ -28,8 +28,8 @@ def test_a_cluster_waits_for_its_condition(project: Project, condition: str, sta
         "expect ready(web) and db1.running",
     )
     assert summary.verdict == "passed", summary.because
-    assert project.times("db1") == project.times("cache1") == [0]
-    assert project.times("web1") == [pytest.approx(start, abs=0.05)]
+    assert project.times("db.db1") == project.times("cache.cache1") == [0]
+    assert project.times("web.web1") == [pytest.approx(start, abs=0.05)]
 
 
 def test_a_dependant_starts_when_the_job_has_completed(project: Project) -> None:
@@ -39,7 +39,7 @@ def test_a_dependant_starts_when_the_job_has_completed(project: Project) -> None
         "expect ready(web) and ready(schema) and not n1.running",
     )
     assert summary.verdict == "passed", summary.because
-    assert project.times("web1") == project.times("n1", "stopped") == [pytest.approx(2)]
+    assert project.times("web.web1") == project.times("schema.n1", "stopped") == [pytest.approx(2)]
 
 
 def test_a_failed_job_ends_the_scenario_with_its_status_and_log(project: Project) -> None:
@@ -49,9 +49,9 @@ def test_a_failed_job_ends_the_scenario_with_its_status_and_log(project: Project
         "mortal; expect ready(web)",
     )
     assert summary.verdict == "error"
-    assert "the job n1 failed with exit status 7" in summary.because
+    assert "the job schema.n1 failed with exit status 7" in summary.because
     assert "migration of schema 1" in summary.because
-    assert project.times("web1") == []
+    assert project.times("web.web1") == []
 
 
 NAMES = (
@@ -131,8 +131,8 @@ def test_the_timeline_tells_a_completed_job_from_a_crash(project: Project) -> No
     [log] = project.root.glob("reports/**/scenarios/*/events.jsonl")
     lanes = read_events(log.parent, summary).lanes
     assert {lane.node: [each.role for each in lane.displayed()] for lane in lanes} == {
-        "n1": ["running", "completed"],
-        "web1": ["not started", "running", "down", "running"],
+        "schema.n1": ["running", "completed"],
+        "web.web1": ["not started", "running", "down", "running"],
     }
 
 
@@ -142,7 +142,7 @@ def test_the_timeline_tells_a_completed_job_from_a_crash(project: Project) -> No
         ("sim", []),
         pytest.param(
             "local",
-            ["waiting for db1 to be ready"],
+            ["waiting for db.db1 to be ready"],
             marks=[pytest.mark.process, pytest.mark.realtime],
         ),
     ],
