@@ -36,6 +36,7 @@ INSTANT_FAULTS = frozenset(
     if not definition.lasts and definition.category != "link" and kind not in INTERRUPTING
 )
 """Faults that end immediately and therefore have no time window."""
+_RESTARTING = HEALED_BY_START | {"crash_child"}
 
 
 @dataclass(eq=False, slots=True)
@@ -354,6 +355,8 @@ class ActiveFaults:
                 injected.record.end,
                 tuple(injected.record.targets),
                 injected.record.line,
+                tuple(dict.fromkeys(node.cluster for node in injected.nodes if node.cluster)),
+                injected.kind in _RESTARTING and injected.cause is None,
             )
             for injected in self.all
             if injected.record.hold is not InjectionStatus.SKIPPED

@@ -54,6 +54,8 @@ class Verdict:
     examples: Sequence[Exchange] = ()
     further: Sequence[str] = ()
     """The lines of the evidence that are only further examples. The report alone shows them."""
+    remarks: Sequence[str] = ()
+    """What a pass does not cover. The scenario prints them."""
 
     def leading_with(self, examples: Iterable[Sequence[str]]) -> Verdict:
         """Mark all evidence as further, except for the lines of the first of these examples."""
@@ -71,3 +73,7 @@ class FaultWindow:
     """None until the fault is healed."""
     targets: tuple[str, ...] = ()
     line: str = ""
+    clusters: tuple[str, ...] = ()
+    """The clusters of its targets. It is empty if they are not known."""
+    restarts: bool = False
+    """Whether it replaces a process of its targets by a new one."""

@@ -21,7 +21,7 @@ behaviour under faults nor as normal behaviour.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from math import inf
@@ -134,6 +134,15 @@ class Timeline:
     """The intervals in which the measured load ran, if it paused between `start` and `end`."""
     workloads: Mapping[str, Load] = field(default_factory=dict)
     """The measured workloads by name, where they are known."""
+    links: Collection[tuple[str, str]] = ()
+    """The pairs of clusters of which one uses the other."""
+
+    def linked_to(self, clusters: Iterable[str]) -> frozenset[str]:
+        """Return some clusters with all those that links connect them to, in either direction."""
+        found = set(clusters)
+        while more := {c for pair in self.links if found.intersection(pair) for c in pair} - found:
+            found |= more
+        return frozenset(found)
 
     def intervals(self, window: Window) -> Intervals:
         """Return the time spans that a window covers, which may be none.

@@ -33,6 +33,8 @@ class Measurement:
     """The interval of `value`, if it is not exact."""
     note: str = ""
     """A note on the operations that were excluded. Every verdict reports it."""
+    remarks: Sequence[str] = ()
+    """What the value is no evidence of. A pass prints them."""
 
     @property
     def interval(self) -> Bounds:

@@ -27,7 +27,7 @@ _PAUSE = 1.0
 """Seconds between two failed requests within which the service is assumed to have stayed down."""
 MIN_FAILURES = 5
 """Consecutive failures that prove one kind of operation down while other kinds are served."""
-_STARTUP = 2.0
+STARTUP = 2.0
 """Seconds after a heal in which one node may fail while the others serve."""
 
 
@@ -89,6 +89,12 @@ class Service:
         """Return the outage that lasted until the load ended, if there is one."""
         since = self._served[-1] if self._served else min(self._due, default=self._end)
         return next((each for each in self.outages(since, inf, inf) if each.is_open), None)
+
+    def outage_at(self, moment: float) -> Outage | None:
+        """Return the outage that followed the last operation served before a moment."""
+        count = bisect_right(self._served, moment)
+        since = self._served[count - 1] if count else min(self._due, default=moment)
+        return next(self.outages(since, since, 0.0), None)
 
     def first_served_since(self, moment: float) -> float:
         """Return when a request that was sent at or after a moment was first served."""
@@ -235,7 +241,7 @@ def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> 
         ends = (each.end for each in timeline.faults if node in each.targets or not is_target)
         healed = max(inf if end is None else end for end in ends)
         requests = [o for o in whole.operations if o.display_node == node and o.invoked > healed]
-        is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + _STARTUP
+        is_lasting = len(requests) >= MIN_FAILURES and requests[-1].invoked > healed + STARTUP
         if is_lasting and not any(o.served for o in requests):
             return node
     return None

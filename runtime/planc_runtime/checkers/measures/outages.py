@@ -2,7 +2,7 @@
 
 An outage counts from when the first client waited in it: a system that receives no requests is not
 down. It lasts until every kind of operation that worked before is served again. An outage that
-lasts until the load ends is a lower bound.
+lasts until the load ends is a lower bound, and so is a recovery that only a later restart brought.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
 
+from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.outage_detection import (
@@ -100,7 +101,14 @@ def recovery(
     bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
     lines = [_recovery_line(each) for each in found]
     data = {"faults": len(faults)}
-    return Measurement(found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds)
+    measured = Measurement(
+        found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds
+    )
+    hidden = [e for e in hidden_outages(overall, kinds, streams, timeline) if e.cause in faults]
+    if (unproven := next((each for each in hidden if each.had_time), None)) and bounds.high < inf:
+        return replace(measured, within=Bounds(bounds.low, inf), reason=unproven.describe())
+    # Faults that follow each other closely, as in a rolling restart, are no mistake of the plan.
+    return replace(measured, remarks=[each.describe() for each in hidden[:1]])
 
 
 def _recovery(

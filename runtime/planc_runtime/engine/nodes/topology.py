@@ -33,6 +33,8 @@ class Topology:
     """The hosts of clients, callers and mocks, in the order of their first use."""
     ready_at: dict[str, float] = field(default_factory=dict)
     """For each cluster, the time at which it and the clusters launched with it were ready."""
+    dependencies: set[tuple[str, str]] = field(default_factory=set, kw_only=True)
+    """The pairs of clusters of which the first waits for the second to start."""
     has_earlier_data: bool = False
     has_several_clusters: bool = False
     """It includes clusters that start later, because a node's display name must never change."""

@@ -52,6 +52,7 @@ class ClusterLauncher:
         """Start clusters concurrently. Raises CannotRun or NotSupported."""
         world, placed = self.topology.world, self.topology.clusters
         depends = dependencies_of(clusters)
+        self.topology.dependencies |= {(n, e.cluster) for n in depends for e in depends[n]}
         await self.placer.place(clusters)
         for cluster in clusters:
             self.launch_builder.prepare_launches(cluster, placed[cluster.name])

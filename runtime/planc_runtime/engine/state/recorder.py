@@ -124,6 +124,7 @@ class Recorder:
                 further=[at for at, e in enumerate(verdict.evidence) if e in further],
             )
         )
+        self.summary.remarks += [e for e in verdict.remarks if e not in self.summary.remarks]
         self.emit(
             "expectation",
             line=str(line),

@@ -24,6 +24,7 @@ from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, 
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.nodes.cluster_links import cluster_links
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -92,6 +93,8 @@ class MeasureChecks:
         load_timeline = timeline_of(
             workload, self.phases, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
         )
+        if wanted.name == "recovery":
+            load_timeline = replace(load_timeline, links=cluster_links(self.topology))
         is_shared = MEASURES_BY_LABEL[wanted.name].needs_shared_history
         return measure(
             wanted.name,
@@ -336,7 +339,7 @@ def _verdict(
         filter(None, (f"{wanted.describe()} was {measurement.text}{where}", measurement.note))
     )
     if result is Result.PASSED:
-        return Verdict(result, text, requirement, (), data)
+        return Verdict(result, text, requirement, (), data, remarks=measurement.remarks)
     if low < high:
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
     if result is Result.INCONCLUSIVE:
