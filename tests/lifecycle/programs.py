@@ -116,3 +116,21 @@ async def installer(node):
     os.utime(module, (0, module.stat().st_mtime - 1))
     py_compile.compile(str(module))
     await writer(node, ("app/journal", "app/state.py"))
+
+
+async def unframed(node):
+    """Store values over HTTP/1.0, whose bodies end with their connections."""
+    values = {}
+
+    async def answer(reader, client):
+        with contextlib.closing(client), contextlib.suppress(OSError, asyncio.IncompleteReadError):
+            method, path, *_ = (await reader.readuntil(b"\r\n\r\n")).split()
+            key, _, value = path.partition(b"?")
+            if method == b"PUT":
+                values[key] = value
+            client.write(b"HTTP/1.0 200 OK\r\n\r\n" + values.get(key, b"null"))
+            if path == b"/slow":
+                await asyncio.Event().wait()
+
+    await asyncio.start_server(answer, node.address, 7000)
+    await asyncio.Event().wait()

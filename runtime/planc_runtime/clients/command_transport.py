@@ -17,12 +17,17 @@ from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationS
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NotStarted
+from planc_runtime.interfaces.node_commands import (
+    MAX_OUTPUT,
+    NODE_PROGRAMS,
+    CommandResult,
+    NotStarted,
+)
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.undecodable_body import Undecodable
 
-LIMIT = 1 << 20
-"""Maximum number of output bytes that are kept."""
+_CUT_OUTPUT = Undecodable(f"planc keeps only {MAX_OUTPUT >> 20} MiB of a command's output")
 
 
 class CommandTransport:
@@ -44,7 +49,9 @@ class CommandTransport:
         fields = await self._run_in_node(endpoint, request.argv) or await run(request.argv, self)
         succeeded = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
         outcome = Outcome.OK if succeeded else Outcome.UNKNOWN
-        reply = build_reply(operation, outcome, {**fields, **scope}, fields)
+        is_cut = len(fields["output"].encode(errors="replace")) >= MAX_OUTPUT
+        returned = {**fields, "output": _CUT_OUTPUT, **scope} if is_cut else None
+        reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.outcome is not Outcome.OK:
             reply.error_class = reply.error_class or ReplyClass.ERROR
         return reply
@@ -106,6 +113,6 @@ async def run(
         raise
     return {
         "exit": process.returncode,
-        "output": output[:LIMIT].decode("utf-8", "replace"),
-        "errors": errors[:LIMIT].decode("utf-8", "replace"),
+        "output": output[:MAX_OUTPUT].decode("utf-8", "replace"),
+        "errors": errors[:MAX_OUTPUT].decode("utf-8", "replace"),
     }

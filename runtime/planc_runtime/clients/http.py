@@ -70,7 +70,7 @@ class HttpTransport:
         self._spec = spec
         self._requests = RequestEncoder(spec.headers)
         self._jar = spec.jar
-        self._pool = ConnectionPool(ResponseParser, spec.timeout * CONNECT_SHARE)
+        self._pool = ConnectionPool(ResponseParser, spec.timeout * CONNECT_SHARE, spec.reply_cuts)
         self._origin: Endpoint | None = None
         """The destination of the last request, if it had an absolute URL."""
         self._nodes: Sequence[Endpoint] = ()

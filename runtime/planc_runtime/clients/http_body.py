@@ -10,9 +10,10 @@ from email.message import Message
 from functools import lru_cache
 from typing import Any
 
-from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.clients.http_parser import CutResponse, HttpResponse
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.undecodable_body import Undecodable
+from planc_runtime.plan.scope import BodyTruncated
+from planc_runtime.plan.undecodable_body import CUT_BY_FAULT, Undecodable
 
 MAX_DECODED = 64 << 20
 """The largest size in bytes to which a compressed body may expand."""
@@ -49,7 +50,8 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
         return fields
     content = content_of(response)
     if isinstance(content, Undecodable):
-        return fields | dict.fromkeys(sorted(wanted), content)
+        fields |= dict.fromkeys(sorted(wanted), content)
+        return fields | _whole_json(response) if "json" in wanted else fields
     if "text" in wanted:
         fields["text"] = content.decode(_charset(response.headers, content) or "utf-8", "replace")
     if "json" in wanted:
@@ -58,6 +60,14 @@ def fields_of(response: HttpResponse, used_names: frozenset[str] | None = None) 
         except (ValueError, RecursionError):
             fields["json"] = None
     return fields
+
+
+def _whole_json(response: HttpResponse) -> dict[str, Any]:
+    """Return the `json` of a cut response if it is an object or an array, whose end is visible."""
+    if not isinstance(response, CutResponse):
+        return {}
+    value = fields_of(HttpResponse(response.status, response.headers, response.body))["json"]
+    return {"json": value} if isinstance(value, dict | list) else {}
 
 
 def lossy_fields(
@@ -92,7 +102,8 @@ def lossy_fields(
 def content_of(response: HttpResponse) -> bytes | Undecodable:
     """Return the body with its content codings removed."""
     if not response.complete:
-        return Undecodable(TRUNCATED, truncated=True)
+        is_cut = isinstance(response, CutResponse)
+        return CUT_BY_FAULT if is_cut else Undecodable(TRUNCATED, error=BodyTruncated)
     content, header = response.body, response.headers.get("content-encoding")
     if not header or not content:
         return content

@@ -38,6 +38,12 @@ class HttpResponse(NamedTuple):
     """False if only the connection delimits the body and it did not close cleanly."""
 
 
+class CutResponse(HttpResponse):
+    """A response whose body ended with a connection that a fault may have closed."""
+
+    __slots__ = ()
+
+
 _new_tuple = tuple.__new__
 """Builds a named tuple in a third of the time that its own constructor takes."""
 

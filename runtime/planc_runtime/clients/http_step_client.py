@@ -15,6 +15,7 @@ from planc_runtime.clients.http_urls import SystemTrust, split_url
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.clients.tcp_connection import TcpConnection, open_connection
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.plan.undecodable_body import Undecodable
 
 STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent": "planc"}
@@ -22,7 +23,10 @@ STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent
 
 
 async def send(
-    request: HttpRequest, seconds: float, tls: TlsConfig | None = None
+    request: HttpRequest,
+    seconds: float,
+    tls: TlsConfig | None = None,
+    cuts: ReplyCuts | None = None,
 ) -> dict[str, Any]:
     """Return the fields of the response; raises NotSent, NoResponse and TimeoutError.
 
@@ -32,7 +36,8 @@ async def send(
     data = RequestEncoder(STEP_HEADERS).encode(host, request)
     reader = ResponseParser()
     reader.expect(request.method)
-    connection = TcpConnection(reader, host)
+    was_cut = cuts.watch(endpoint.address, endpoint.port) if cuts else None
+    connection = TcpConnection(reader, host, was_cut)
     try:
         async with asyncio.timeout(seconds):
             await open_connection(connection, endpoint.address, endpoint.port, None, endpoint.tls)

@@ -16,7 +16,7 @@ from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.scope import BodyTruncated, BodyUndecodable, NoColumn
+from planc_runtime.plan.scope import BodyCut, BodyTruncated, BodyUndecodable, NoColumn
 from planc_vocabulary.operation_verbs import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
@@ -153,6 +153,8 @@ def build_reply(
 
 def class_of_unreadable(error: Exception) -> ReplyClass:
     """Return the class of a response on which an expression of the plan raised an error."""
+    if isinstance(error, BodyCut):
+        return ReplyClass.CONNECTION_LOST
     if isinstance(error, BodyUndecodable) and not isinstance(error, BodyTruncated):
         return ReplyClass.UNDECODABLE
     return ReplyClass.MISSING_COLUMN if isinstance(error, NoColumn) else ReplyClass.ERROR

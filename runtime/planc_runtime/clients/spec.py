@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from planc_runtime.clients.flow_steps import FlowSpec
     from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_cookies import CookieJar
+    from planc_runtime.faults.reply_cuts import ReplyCuts
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""
@@ -279,3 +280,5 @@ class ClientSpec:
     """Seconds for which a stream that was refused waits for the body of the refusal."""
     hang_ups: HangUps | None = field(default=None, compare=False)
     """Set if a fault of the scenario makes clients hang up, which the fast path cannot do."""
+    reply_cuts: ReplyCuts | None = field(default=None, compare=False)
+    """The faults after which the end of a connection does not prove the end of a body."""

@@ -9,11 +9,12 @@ from typing import Any, Protocol
 
 from planc_runtime.clients.epoll_transport import StreamProtocol, connect
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.http_parser import ResponseParser
+from planc_runtime.clients.http_parser import CutResponse, HttpResponse, ResponseParser
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import UncleanClose
+from planc_runtime.faults.reply_cuts import ReplyCuts, WasCut
 
 ResultCallback = Callable[[Any], None]
 """Receives the parsed response, NoResponse if the connection was lost, or TimeoutError."""
@@ -40,9 +41,10 @@ class Parser(Protocol):
 class TcpConnection(asyncio.Protocol):
     """A TCP connection with at most one outstanding request."""
 
-    def __init__(self, reader: Parser, place: str) -> None:
-        """`place` is the remote `host:port`."""
+    def __init__(self, reader: Parser, place: str, was_cut: WasCut | None = None) -> None:
+        """`place` is the remote `host:port`. `was_cut` says whether a fault may have closed it."""
         self.place = place
+        self._was_cut = was_cut
         self.idle = False
         """True if the connection is open and no request is outstanding."""
         self.reusable = False
@@ -131,7 +133,7 @@ class TcpConnection(asyncio.Protocol):
         if on_result is not None:
             on_result(result)
 
-    def _truncated_response(self) -> object:
+    def _truncated_response(self) -> HttpResponse | None:
         """Return an HTTP response whose head is complete and whose body may be truncated."""
         return self.reader.cut() if isinstance(self.reader, ResponseParser) else None
 
@@ -166,7 +168,10 @@ class TcpConnection(asyncio.Protocol):
             on_result(response)
 
     def eof_received(self) -> None:
-        self.data_received(b"")
+        if self._was_cut and self._was_cut() and (part := self._truncated_response()):
+            self._end(CutResponse(*part))
+        else:
+            self.data_received(b"")
 
     def connection_lost(self, error: Exception | None) -> None:
         if isinstance(error, UncleanClose):
@@ -190,10 +195,13 @@ def resolve_future(response: asyncio.Future[Any], on_result: Any) -> None:
 class ConnectionPool:
     """The connections of one client, with at most one per node."""
 
-    def __init__(self, reader: Callable[[], Parser], connect_timeout: float) -> None:
+    def __init__(
+        self, reader: Callable[[], Parser], connect_timeout: float, cuts: ReplyCuts | None = None
+    ) -> None:
         """`connect_timeout` is in seconds."""
         self._reader = reader
         self._connect_timeout = connect_timeout
+        self._cuts = cuts
         self._connections: dict[str, TcpConnection] = {}
 
     def ready(self, endpoint: Endpoint) -> TcpConnection | None:
@@ -208,7 +216,8 @@ class ConnectionPool:
             await known.settle()
         if known is None or not known.idle:
             # There is no connection, or the server closed it while idle. Nothing was sent on it.
-            known = TcpConnection(self._reader(), host_port(endpoint.address, port))
+            was_cut = self._cuts.watch(endpoint.address, port) if self._cuts else None
+            known = TcpConnection(self._reader(), host_port(endpoint.address, port), was_cut)
             await open_connection(
                 known, endpoint.address, port, self._connect_timeout, endpoint.tls
             )

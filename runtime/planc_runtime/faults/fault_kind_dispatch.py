@@ -10,6 +10,7 @@ from planc_runtime.faults import hook_faults, host_faults, link_faults, pod_faul
 from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.reply_cuts import KILLING_FAULTS, begin_cuts
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
@@ -35,7 +36,11 @@ async def apply_fault(
     """Apply a fault to its targets. Each returned handle carries its evidence."""
     with needed_by(fault.kind):
         require(fault.kind, topology.world)
-        return await _apply(fault, targets, topology, rng)
+        end_cuts = begin_cuts(topology, targets.all if fault.kind in KILLING_FAULTS else ())
+        try:
+            return await _apply(fault, targets, topology, rng)
+        finally:
+            end_cuts()
 
 
 async def _apply(

@@ -18,6 +18,7 @@ from planc_runtime.plan.upgrades import Upgrade
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_ups import Switches
     from planc_runtime.faults.moving_names import MovingName
+    from planc_runtime.faults.reply_cuts import ReplyCuts
 
 
 class FaultTarget(NodeView, Protocol):
@@ -64,6 +65,10 @@ class FaultTopology(Protocol):
     def world(self) -> World: ...
     @property
     def hang_up_switches(self) -> Switches: ...
+    @property
+    def reply_cuts(self) -> ReplyCuts | None:
+        """None if the clients must not know of the faults."""
+
     @property
     def moving_names(self) -> Mapping[str, MovingName]: ...
 

@@ -16,6 +16,7 @@ from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
+from planc_runtime.faults.reply_cuts import begin_cuts
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults
 from planc_runtime.interfaces.external_nodes import SharesClientAddress
@@ -151,6 +152,7 @@ async def impair(
     pairs = pairs_for(fault, targets, topology, rng)
     links_to: Callable[[Collection[str]], Pairs] = partial(pairs_to, fault, targets)
     impair_links: Impair = world.impair
+    ports: dict[str, int] = {}
     if fault.port is not None:
         # A separate method and capability ensure that no backend applies this to all ports.
         require(ON_PORT, world)
@@ -168,14 +170,22 @@ async def impair(
             return await flap(impair_links, pairs, float(targets.amounts["period"]))
         return await impair_links(pairs, rule_for(fault.kind, targets.amounts))
 
-    handle = await apply(pairs)
+    cutting = targets.all if fault.kind == "cut_mid_reply" else ()
+    end_cuts = begin_cuts(topology, cutting, ports)
+    try:
+        handle = await apply(pairs)
+    except BaseException:
+        end_cuts()
+        raise
     if fault.kind == "cut":
         # Connections are reset once, so the fault does not stay active.
         healed = await handle.heal()
         return [CallbackHandle(replace(handle.evidence, effect=healed.effect))]
     if fault.kind == "cut_silently":
         return [handle]  # Later clients have only new connections.
-    return [ExtendableHandle(handle, known, links_to, apply, linkless=not pairs)]
+    return [
+        ExtendableHandle(handle, known, links_to, apply, linkless=not pairs, on_healed=end_cuts)
+    ]
 
 
 def port_numbers(port: str, nodes: Sequence[FaultTarget]) -> dict[str, int]:

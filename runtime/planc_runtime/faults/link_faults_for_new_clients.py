@@ -30,6 +30,7 @@ class ExtendableHandle:
         apply: ApplyRule,
         *,
         linkless: bool = False,
+        on_healed: Callable[[], None] = lambda: None,
     ) -> None:
         """Wrap the first handle. `linkless` means that it covers no link, as on a single node."""
         self._handles = [first]
@@ -38,6 +39,7 @@ class ExtendableHandle:
         self._links = links
         self._apply = apply
         self._healed = False
+        self._on_healed = on_healed
 
     @property
     def evidence(self) -> Evidence:
@@ -95,6 +97,9 @@ class ExtendableHandle:
 
     async def heal(self) -> Evidence:
         self._healed = True
-        if len(self._handles) == 1:
-            return await self._handles[0].heal()
-        return combine_evidence(await asyncio.gather(*(handle.heal() for handle in self._handles)))
+        try:
+            if len(self._handles) == 1:
+                return await self._handles[0].heal()
+            return combine_evidence(await asyncio.gather(*(e.heal() for e in self._handles)))
+        finally:
+            self._on_healed()

@@ -12,6 +12,8 @@ from planc_runtime.interfaces.node import Launch
 
 CommandResult = dict[str, Any]
 """The `exit`, `output` and `errors` of a program."""
+MAX_OUTPUT = 1 << 20
+"""The maximum number of bytes that are kept of each output stream."""
 
 
 class NotStarted(CannotRun):

@@ -43,6 +43,10 @@ class BodyTruncated(BodyUndecodable):
     """A body may be incomplete, which any crash can cause."""
 
 
+class BodyCut(BodyTruncated):
+    """A fault may have cut a body short."""
+
+
 class Incomparable(Missing):
     """Two values cannot be compared, so either result of the comparison would be accidental."""
 

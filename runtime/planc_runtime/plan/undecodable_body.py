@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scope import BodyTruncated, BodyUndecodable, Scope
+from planc_runtime.plan.scope import BodyCut, BodyUndecodable, Scope
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -16,13 +16,18 @@ class Undecodable(Expr):
     reason: str
     damaged: bool = True
     """False where the body may be intact, but planc does not support its content coding."""
-    truncated: bool = False
+    error: type[BodyUndecodable] = BodyUndecodable
 
     def value(self, scope: Scope) -> Any:
-        raise (BodyTruncated if self.truncated else BodyUndecodable)(self.describe())
+        raise self.error(self.describe())
 
     def describe(self) -> str:
         return f"the body cannot be decoded: {self.reason}"
 
     def __str__(self) -> str:
         return self.describe()
+
+
+CUT_BY_FAULT = Undecodable(
+    "a fault may have cut it short, and it has no Content-Length", error=BodyCut
+)

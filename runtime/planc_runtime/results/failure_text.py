@@ -107,6 +107,7 @@ def _notes(summary: ScenarioSummary, context: str) -> Iterator[str]:
         if fault.hold is not InjectionStatus.INSTALLED:
             yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
     yield from summary.describe_rollbacks()
+    yield from summary.describe_cut_replies()
 
 
 def exchange_rows(exchange: Exchange) -> tuple[Row, Row]:

@@ -34,3 +34,14 @@ def spared_code(faults: Sequence[FaultSummary]) -> Iterator[str]:
         more = f", and {len(spared) - _MAX_LISTED} more" if len(spared) > _MAX_LISTED else ""
         listed = ", ".join(spared[:_MAX_LISTED]) + more
         yield f"disk faults spared installed code and its caches: {listed}"
+
+
+def cut_replies(faults: Sequence[FaultSummary]) -> Iterator[str]:
+    """Yield a sentence if a fault has cut replies, since only some clients can notice that."""
+    if cuts := [each for each in faults if each.kind == "cut_mid_reply" and each.met]:
+        count = sum(each.met or 0 for each in cuts)
+        yield (
+            f"{cuts[0].line}: {count:,} of the replies {'was' if count == 1 else 'were'} cut short "
+            "by planc; a client that misses this, as with a body without Content-Length, takes "
+            "the part for the whole"
+        )

@@ -17,7 +17,7 @@ from pydantic import Field
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.fault_caveats import shortfalls, spared_code
+from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
@@ -272,6 +272,10 @@ class ScenarioSummary(Record):
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
         return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+
+    def describe_cut_replies(self) -> list[str]:
+        """Return what the reader of a failure must know before blaming a node for a value."""
+        return [] if self.verdict is ScenarioVerdict.PASSED else list(cut_replies(self.faults))
 
     @property
     def runs_line(self) -> str:

@@ -16,10 +16,8 @@ from urllib.parse import quote
 
 from planc_runtime.backends.docker.container import status_of
 from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.node_commands import CommandResult
+from planc_runtime.interfaces.node_commands import MAX_OUTPUT, CommandResult
 
-_MAX_OUTPUT = 1 << 20
-"""The maximum number of bytes that are kept of each output stream."""
 _STDERR = 2
 _NOT_RUNNING = (404, 409)
 _POLL_INTERVAL = 0.01
@@ -133,5 +131,5 @@ async def _demultiplex(stream: asyncio.StreamReader) -> tuple[str, str]:
             header = await stream.readexactly(8)
             chunk = await stream.readexactly(int.from_bytes(header[4:], "big"))
             kept = errors if header[0] == _STDERR else output
-            kept += chunk[: _MAX_OUTPUT - len(kept)]
+            kept += chunk[: MAX_OUTPUT - len(kept)]
     return output.decode("utf-8", "replace"), errors.decode("utf-8", "replace")

@@ -17,11 +17,15 @@ from planc_runtime.backends.kubernetes.release_node import ReleaseNode
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.interfaces.backend import HostCommand
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.interfaces.node_commands import CommandResult, NodeCommand, NotStarted
+from planc_runtime.interfaces.node_commands import (
+    MAX_OUTPUT,
+    CommandResult,
+    NodeCommand,
+    NotStarted,
+)
 from planc_runtime.kubernetes.client import Client
 from planc_runtime.kubernetes.errors import ApiError, Forbidden, Unreachable
 
-_MAX_OUTPUT = 1 << 20
 _NOT_EXECUTABLE = ("executable file not found", "no such file or directory", "permission denied")
 
 
@@ -72,7 +76,7 @@ class PodCommands:
             container = node.incarnation.container
         result = await self.client.run(pod.pod, container, argv)
         output, errors = (
-            each[:_MAX_OUTPUT].decode(errors="replace") for each in (result.stdout, result.stderr)
+            each[:MAX_OUTPUT].decode(errors="replace") for each in (result.stdout, result.stderr)
         )
         return {"exit": exit_status(result.exit_code), "output": output, "errors": errors}
 

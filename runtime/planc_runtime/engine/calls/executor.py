@@ -300,13 +300,13 @@ class CallExecutor:
         certificates = self._certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
-        node = self._node_at(request.path)
+        node, cuts = self._node_at(request.path), self._topology.watched_cuts()
         try:
             fields = await self._controls.http(
                 request.method,
                 request.path,
                 seconds,
-                lambda: self.as_tester(send(request, seconds, tls), host),
+                lambda: self.as_tester(send(request, seconds, tls, cuts), host),
             )
         except TimeoutError:
             self._oplog.turned_away.append(self.now())

@@ -112,6 +112,7 @@ class ClientFactory:
             else 0.0,
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
             hang_ups=self._hang_ups_of(client),
+            reply_cuts=self.topology.watched_cuts() if client.over == "http" else None,
             timeout=seconds,
             route=client.route,
             fail_on=frozenset(client.fail_on),

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.targets import SharesData
@@ -39,11 +40,14 @@ class Topology:
     has_several_clusters: bool = False
     """It includes clusters that start later, because a node's display name must never change."""
     hang_up_switches: Switches = field(init=False, default_factory=dict)
+    reply_cuts: ReplyCuts | None = field(init=False, default=None)
+    """None in a simulation, where a seed keeps the history that it had before this record."""
     moving_names: dict[str, MovingName] = field(init=False, default_factory=dict)
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
 
     def __post_init__(self) -> None:
+        self.reply_cuts = ReplyCuts() if self.world.real_time else None
         if self.has_earlier_data or (isinstance(self.world, SharesData) and self.world.shares_data):
             # It must not depend on the seed, because a replay needs fresh keys too.
             self.key_suffix = f"-{os.urandom(4).hex()}"
@@ -57,6 +61,13 @@ class Topology:
     def tag_of(self, cluster: str) -> ClusterTag:
         nodes = self.nodes_of(cluster)
         return nodes[0].cluster_tag if nodes else ClusterTag(cluster, self.has_several_clusters)
+
+    def watched_cuts(self) -> ReplyCuts | None:
+        """Return the record of cut replies, for a client that may run in a forked process."""
+        if self.reply_cuts is not None:
+            for node in self.nodes():
+                self.reply_cuts.register(node.host, node.placement.ports.values())
+        return self.reply_cuts
 
     def node_on(self, host: str) -> ClusterNode:
         return next(node for node in self.nodes() if node.machine == host)

@@ -20,13 +20,11 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
-from planc_runtime.interfaces.node_commands import NodeCommand, RunsInNodes
+from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
 
-_MAX_OUTPUT = 1 << 20
-"""The maximum number of bytes that are kept of each output stream."""
 _numbers = itertools.count(1)
 
 
@@ -133,4 +131,4 @@ def _output_files(folder: Path) -> Iterator[tuple[Path, Path]]:
 
 def _read_output(file: Path) -> str:
     with file.open("rb") as written:
-        return written.read(_MAX_OUTPUT).decode("utf-8", "replace")
+        return written.read(MAX_OUTPUT).decode("utf-8", "replace")

@@ -13,6 +13,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.undecodable_body import CUT_BY_FAULT
 
 
 def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhases) -> Iterator[str]:
@@ -36,7 +37,7 @@ def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhase
 
 
 def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Iterator[str]:
-    """Yield a remark for each status whose meaning the client could declare."""
+    """Yield a remark for each status whose meaning the client could declare, and for cut bodies."""
     if workload.client.over != "http":
         return
     errors = Counter(
@@ -49,6 +50,11 @@ def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Itera
         got = f"{count:,} `{name}` of {workload.name} got {error}"
         if found is ReplyClass.ACCEPTED and "202" not in workload.client.unknown_on:
             yield f"{got} and count as unknown; add `ok on 202` if that acknowledges them"
+        elif found is ReplyClass.CONNECTION_LOST and error.endswith(CUT_BY_FAULT.reason):
+            yield (
+                f"{count:,} `{name}` of {workload.name} count as unknown, because a fault may have "
+                "cut their bodies short, which have no Content-Length"
+            )
         elif found is ReplyClass.NOT_FOUND and is_read and not _ever_ok(name, operations):
             yield f"{got} and none found a key; add `absent on {error}` if the URL is right"
 
