@@ -6,6 +6,8 @@ from itertools import pairwise
 
 import pytest
 
+from planc_runtime.report.plain_text import describe
+
 from .conftest import Project, service
 
 ONE = "cluster web { nodes 1 of app }"
@@ -106,3 +108,21 @@ def test_a_crash_loop_does_not_use_up_a_long_deadline(project: Project) -> None:
     assert "n1 is in a crash loop" in summary.because
     assert "exit status 127" in summary.because
     assert summary.duration < 15
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("restart always", "mortal"),
+        ("restart on-failure",),
+        ("restart on-failure at most 3 times", "mortal"),
+    ],
+    ids=["allowed", "crash loop", "used up"],
+)
+def test_covered_exits_do_not_bury_a_failure(project: Project, lines: tuple[str, ...]) -> None:
+    app = service("app", *lines, EXITS=4)
+    summary = project.run(app + ONE.replace("1", "2"), "wait 20s; expect n1.restarts == 9")
+    assert (summary.verdict, len(summary.exits)) == ("failed", 8)
+    assert summary.because.count("the last lines") <= 1
+    assert "n1, n2 exited " in summary.because
+    assert len(describe(summary).splitlines()) < 25

@@ -62,11 +62,15 @@ class NodeExit:
             last_lines=list(self.last),
         )
 
+    @property
+    def headline(self) -> str:
+        cause = f" ({self.cause})" if self.cause else ""
+        return f"node {self.node} {self.description}{cause}; its log is {self.log}"
+
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
         lines = f"; the last lines:{shown}" if shown else ", which is empty"
-        cause = f" ({self.cause})" if self.cause else ""
-        return f"node {self.node} {self.description}{cause}; its log is {self.log}{lines}"
+        return self.headline + lines
 
 
 class UnexpectedExits:

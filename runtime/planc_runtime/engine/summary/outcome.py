@@ -17,6 +17,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.summary.early_endings import record_skip
+from planc_runtime.engine.summary.expected_exits import describe_expected_exits
 from planc_runtime.engine.summary.verdict_text import explain_results, refusal
 from planc_runtime.engine.summary.violation_log_lines import lines_near
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
@@ -38,6 +39,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.results.failure_text import failure_rows
 from planc_runtime.results.summary import (
     ExpectationSummary,
     NodeSummary,
@@ -195,10 +197,11 @@ class ScenarioOutcome:
 
     def _mention_expected_exits(self) -> None:
         """List the exits that the plan caused or allowed, if the scenario did not pass."""
-        if self.recorder.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            for exited in self.exits.all:
-                if exited.cause:
-                    self.recorder.summary.because += f"\n{exited}"
+        summary = self.recorder.summary
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            shown = "\n".join(map(str, failure_rows(summary)))
+            for text in describe_expected_exits(self.exits.all, shown):
+                summary.because += f"\n{text}"
 
     def _mention_faults(self, *, step_failed: bool) -> None:
         """Name the fault before a failed step, and the faults that the plan allows to be idle."""
