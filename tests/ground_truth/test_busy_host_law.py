@@ -31,7 +31,8 @@ WORK = 0.8 * float(os.environ["SLOWDOWN"])
 class Shop(Service):
     def __init__(self, node):
         super().__init__(node)
-        self.started, self.rows = time.monotonic(), {}
+        self.started = self.written = time.monotonic()
+        self.rows = {}
 
     async def on_total(self, key):
         if self.after_restart("hangs"):
@@ -60,10 +61,13 @@ class Shop(Service):
         return Status(503) if self.has("fails") and int(key) % 3 == 0 else key
 
     async def on_write(self, key, value):
-        self.rows[key] = value
+        if not (self.has("loses") and self.elapsed() > 1):
+            self.rows[key] = value
+        self.written = time.monotonic()
 
     async def on_read(self, key):
-        return None if self.has("loses") and self.elapsed() > 1 else self.rows.get(key)
+        is_behind = self.has("lags") and time.monotonic() < self.written + 2 * WORK
+        return None if is_behind else self.rows.get(key)
 
 
 async def main(node):
@@ -111,6 +115,14 @@ CHECKS = {
     "lost writes": (
         "run traffic for 2s\n expect no acknowledged write is lost", "write", "loses", "passed"
     ),
+    "a baseline": (
+        "run traffic for 18s { at 6s crash n1 for 100ms }\n"
+        "expect availability not slower than baseline by 60%",
+        "total", "fails_for_long", "passed",
+    ),
+    "staleness": (
+        "run traffic for 8s\n expect max staleness < 1s", "read 50%, write 50%", "loses", "passed"
+    ),
     "every request works again": (CRASH.format(2), "total", "fails", "passed"),
 }  # fmt: skip
 
@@ -134,13 +146,14 @@ class Host:
             tenths = [(n / 10, (n + 1) / 10) for n in range(1200 if self.is_busy else 0)]
             monitor.nodes.periods = [Period(start, end, share / 10) for start, end in tenths]
             if self.delays_planc:
-                monitor.spans = [(start, start + share / 10) for start, _ in tenths]
+                monitor.spans = [(end - share / 10, end) for _, end in tenths]
 
         monkeypatch.setattr(OverloadMonitor, "__init__", busy)
 
     def run(self, body, behaviour, mix="total", *, is_starved=False, service=""):
         slowdown = 1 / (1 - self.share) if is_starved else 1
-        load = f"clients 20\n rate 10/s\n mix {mix} 100%"
+        load = f"clients 20\n rate 10/s\n mix {mix if '%' in mix else f'{mix} 100%'}"
+        load += "\n keys 2 uniform" if "write" in mix else ""
         service += f'\n env SLOWDOWN = "{slowdown}"'
         text = plan("shop", CLIENT, load, f"stress off\n {body}", service=service)
         text = text.replace("$behaviour", behaviour).replace("$expectations", "")
@@ -192,6 +205,21 @@ def test_a_wait_that_needed_its_extension_says_so(host):
         assert summary.verdict == "passed", summary.because
         assert any("instead of at most 1 s, but the nodes waited" in e for e in summary.remarks)
     assert "not true after 1 s (only after " in promised.because
+
+
+def test_the_final_reads_wait_for_a_starved_store(host):
+    body = CHECKS["lost writes"][0]
+
+    summary = host.run(body, "lags", "write", is_starved=True)
+
+    assert summary.verdict == "passed", summary.because
+    assert any("for missing data was extended" in each for each in summary.remarks)
+
+
+def test_latency_stays_inconclusive_beside_prompt_errors(host):
+    summary = host.run(CRASH.format(15) + "expect p50 latency < 100us", "fails_for_long")
+
+    assert summary.expectations[0].kind is ResultKind.OVERLOAD, summary.because
 
 
 def test_a_heal_in_the_extension_does_not_pass_a_wait(host):

@@ -143,7 +143,7 @@ class _LostTimeCorrection(OverloadCorrection):
 
 
 class _WithoutSlowness(_LostTimeCorrection):
-    """A run in which every operation was served at once, except perhaps the prompt errors."""
+    """A run in which every operation ended at once, and all were served except some errors."""
 
     def __init__(self, overload: OverloadMonitor, errors: Container[int] = ()) -> None:
         super().__init__(overload)
@@ -151,9 +151,9 @@ class _WithoutSlowness(_LostTimeCorrection):
 
     def _correct(self, operation: Operation) -> Operation:
         found = super()._correct(operation)
+        found.invoked = found.completed = found.intended
         if operation.index in self._errors:
             return found
-        found.invoked = found.completed = found.intended
         return replace(found, outcome=Outcome.OK, error=None, error_class=None)
 
 
