@@ -19,6 +19,7 @@ from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.startup.mock_server import MockServers
@@ -31,14 +32,11 @@ from planc_runtime.engine.state.time_limit import TIMEOUT, TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.statements.service_recovery import ServiceRecovery
 from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
-from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
-from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
 from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -72,9 +70,7 @@ class Lifecycle:
     crash_loops: CrashLoops
     aborts: AbortMonitor
     missed_deadlines: MissedDeadlines
-    recovery: ServiceRecovery
-    lasting_errors: LastingErrors
-    interrupted_flows: InterruptedFlows
+    recovery: Recovery
     reach: Reach
     hold: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
     """Keeps the cluster up after the verdict."""
@@ -95,9 +91,9 @@ class Lifecycle:
         finally:
             try:
                 try:
-                    body_end = self.context.now() if completed else None
+                    self.outcome.phases.body_end = self.context.now()
                     await self._heal()
-                    await self._check(body_end)
+                    await self._check(completed=completed)
                     self._mention_project_files(started)
                 finally:
                     self._store()
@@ -187,18 +183,16 @@ class Lifecycle:
         self.recorder.emit("scenario", phase="heal")
         await self.faults.heal_all()
 
-    async def _check(self, body_end: float | None) -> None:
-        """Check what remains and determine the verdict. `body_end` is None after an error."""
+    async def _check(self, *, completed: bool) -> None:
+        """Check what remains and determine the verdict. `completed` is False after an error."""
         self.recorder.emit("scenario", phase="check")
-        if body_end is None:
+        if not completed:
             self.interpreter.finish_body(completed=False)
         await self.interpreter.check_invariants()
-        if body_end is not None and self.config.options.points is None:
-            await self.recovery.check()
-            await self.lasting_errors.check(body_end)
-            await self.lasting_errors.check_load()
-            await self.interrupted_flows.check()
-        unreached = [] if body_end is None else await self.reach.examine(body_end)
+        unreached = []
+        if completed:
+            unreached = await self.recovery.check_at_end()
+            self.reach.record(self.recovery.restarted_nodes.counts())
         await self.crash_loops.check()
         await check_hand_back(
             self.topology.world, self.config.declaration, self.recorder.summary, self.faults

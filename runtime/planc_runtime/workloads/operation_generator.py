@@ -106,6 +106,13 @@ class OperationGenerator:
         kind = self.kind()
         return self._adjusted((kind, kind.arguments(process)), process)
 
+    def independent_arguments(self, name: str, process: int) -> Iterator[tuple[Any, ...]] | None:
+        """Return endless arguments for one operation, or None if they need earlier replies."""
+        kind = next(each for each in self._kinds if each.name == name)
+        if self._value_pool.refers(name) or "token" in kind.meaning.roles:
+            return None
+        return map(kind.arguments, itertools.repeat(process))
+
     def _adjusted(
         self,
         op: GeneratedOperation,

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.engine.clients.follow_up import is_sync_in_doubt
+from planc_runtime.engine.recovery.exemptions import syncs_in_doubt
 
 
 def fault(kind, end, node="n1"):
@@ -25,4 +25,5 @@ def fault(kind, end, node="n1"):
     ],
 )
 def test_only_a_start_after_the_last_failure_settles_it(others, is_in_doubt):
-    assert is_sync_in_doubt([fault("fail_fsync", 5), *others]) is is_in_doubt
+    nodes = [SimpleNamespace(machine="n1")]
+    assert bool(syncs_in_doubt([fault("fail_fsync", 5), *others], nodes)) is is_in_doubt

@@ -24,8 +24,7 @@ if TYPE_CHECKING:
     from rich.console import Console
 
 SEEDS = 20
-REMARKS = 3
-"""The maximum number of remarks per scenario. Its summary.json has all of them."""
+SKIP_REASONS = 3
 _WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
 
 
@@ -53,7 +52,7 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
             title.append(f"\nreached: {_first_line(outcome.reach)}", "bright_black")
         if outcome.added:
             title.append(f"\nadded: {outcome.added}", "bright_black")
-        for remark in outcome.remarks[:REMARKS]:
+        for remark in outcome.remarks:
             title.append(f"\n{_first_line(remark)}", "yellow")
         table.add_row(
             Text(outcome.verdict, STYLE.get(outcome.verdict, "")),
@@ -85,7 +84,7 @@ def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backe
     count = f"{reasons.total()} of {len(outcomes)} scenario{'s' * (len(outcomes) > 1)}"
     headline = f"warning: {count} did not run on {backend}, so nothing was checked there"
     _print(console, headline, 2, "bold yellow")
-    for reason, number in reasons.most_common(REMARKS):
+    for reason, number in reasons.most_common(SKIP_REASONS):
         _print(console, f"  {number} skipped: {reason}", 4, "yellow")
     advice = f"`planc check --on {backend}` predicts most such skips"
     _print(console, f"  {advice}; `--fail-on-unavailable` fails such a run", 4, "yellow")

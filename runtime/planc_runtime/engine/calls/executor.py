@@ -9,7 +9,6 @@ from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
-from math import inf
 from socket import gaierror
 from ssl import SSLError
 from typing import Any, TypeVar, cast
@@ -25,6 +24,7 @@ from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.spec import Command
+from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.controls.controller import Controller
@@ -43,6 +43,7 @@ from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.failed_steps import StepEnding
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
@@ -50,11 +51,13 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.exchange import Quote, RequestFailed
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.additions import Added
@@ -131,6 +134,7 @@ class CallExecutor:
         *,
         must: bool,
         origin: Any = None,
+        location: SourceLocation | None = None,
     ) -> Reply:
         """Call an operation. With `must`, raises StepFailed unless it succeeds."""
         if must and client.over == "sql":
@@ -139,7 +143,7 @@ class CallExecutor:
             async with self._connection(client, await self._nodes(client, on), host) as connection:
                 await self.as_tester(connection.prepare(), host)
         values = await self._values(args)
-        reply = await self._invoke(client, operation, values, on, origin)
+        reply = await self._step(client, operation, values, on, origin, location)
         if must and not (reply.succeeded or is_submitted(client.operations[operation], reply)):
             stored = self._absent_keys.was_stored
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
@@ -155,10 +159,40 @@ class CallExecutor:
         return reply
 
     async def reply(
-        self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any = None
+        self,
+        client: Client,
+        operation: str,
+        args: Sequence[Any],
+        on: Any,
+        origin: Any = None,
+        location: SourceLocation | None = None,
     ) -> Reply:
         """Call an operation and return its reply, whatever the outcome."""
-        return await self._invoke(client, operation, await self._values(args), on, origin)
+        return await self._step(client, operation, await self._values(args), on, origin, location)
+
+    async def _step(
+        self,
+        client: Client,
+        operation: str,
+        values: Sequence[Any],
+        on: Any,
+        origin: Any,
+        location: SourceLocation | None,
+    ) -> Reply:
+        """Make a call. With the location of a step, remember how it has ended."""
+        began = self.now()
+        reply = await self._invoke(client, operation, values, on, origin)
+        if location is not None:
+            cluster, status = reply.cluster_tag.name, reply.fields.get("status")
+            nodes = self._topology.nodes_of(cluster or "")
+            node = next(
+                (each for each in nodes if each.name == reply.node), next(iter(nodes), None)
+            )
+            ending = StepEnding(
+                location, began, node.machine if node else None, reply.reply_class, status
+            )
+            self._oplog.failed_steps.record((client, operation, cluster), ending)
+        return reply
 
     async def observe(
         self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any
@@ -283,6 +317,7 @@ class CallExecutor:
         timeout: Any,  # noqa: ASYNC109
         must: bool,
         origin: Any = None,
+        location: SourceLocation | None = None,
     ) -> tuple[dict[str, Any], Quote]:
         """Send a request, and return its status, headers, json, text and latency in seconds.
 
@@ -300,7 +335,17 @@ class CallExecutor:
         certificates = self._certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
-        node, cuts = self._node_at(request.path), self._topology.watched_cuts()
+        target, cuts = self._node_at(request.path), self._topology.watched_cuts()
+        node = target.display_name if target else ""
+
+        def ended(found: ReplyClass, status: int | None = None) -> ReplyClass:
+            if location is not None:
+                ending = StepEnding(
+                    location, began, target.machine if target else None, found, status
+                )
+                self._oplog.failed_steps.record(request_line, ending)
+            return found
+
         try:
             fields = await self._controls.http(
                 request.method,
@@ -311,29 +356,32 @@ class CallExecutor:
         except TimeoutError:
             self._oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
-            raise NoResponse(request_line, message, ReplyClass.TIMEOUT, node) from None
+            raise NoResponse(request_line, message, ended(ReplyClass.TIMEOUT), node) from None
         except (NotSent, NoAnswer) as error:
-            raise NoResponse(request_line, failure_text(error, tls), _ending(error), node) from None
+            raise NoResponse(
+                request_line, failure_text(error, tls), ended(_ending(error)), node
+            ) from None
         if fields["status"] in BUSY_STATUSES:
             self._oplog.turned_away.append(self.now())
-        self._oplog.http_error_at = began if fields["status"] >= 500 else -inf
+        status = fields["status"]
+        ended(ReplyClass.OK if status < 400 else class_of_status(status, Outcome.FAIL), status)
         quote = partial(step_exchange, request, node, fields)
         self._oplog.server_errors.record(fields["status"], quote)
         if must and fields["status"] >= 400:
             raise RequestFailed(f"{request_line} answered {fields['status']}", quote)
         return {**fields, "latency": self._context.now() - began}, quote
 
-    def _node_at(self, url: str) -> str:
-        """Return the name of the node that a URL leads to, or an empty string."""
+    def _node_at(self, url: str) -> ClusterNode | None:
+        """Return the node that a URL leads to."""
         place = url.partition("://")[2].partition("/")[0]
         return next(
             (
-                node.display_name
+                node
                 for node in self._topology.nodes()
                 for port in node.placement.ports.values()
                 if place == host_port(node.host, port)
             ),
-            "",
+            None,
         )
 
     async def exec(self, text: Any, on: Any, *, must: bool) -> tuple[dict[str, Any], Quote]:

@@ -54,7 +54,9 @@ async def ending_of(
         match step.kind:
             case "call":
                 operation, *arguments = rest
-                reply = await steps.reply(first, operation, arguments, step.options["on"], origin)
+                reply = await steps.reply(
+                    first, operation, arguments, step.options["on"], origin, step.location
+                )
                 if why := why_unsent(first, reply, faults):
                     return replace(_of_client(reply), unsent=why)
                 if first.over == "sql":
@@ -69,7 +71,9 @@ async def ending_of(
                 doubt = evidence.doubt_of_reply(first, reply)
                 return replace(_of_client(reply), not_rejected=doubt)
             case "http":
-                outcome = await _of_request(steps, first, rest[0], step.options)
+                outcome = await _of_request(
+                    steps, first, rest[0], {**step.options, "location": step.location}
+                )
                 doubt = evidence.doubt_of_status(outcome.names["status"])
                 return replace(outcome, not_rejected=doubt)
         result, quote = await steps.exec(first, step.options["on"], must=False)

@@ -29,6 +29,8 @@ class Unreadable:
     reason: str
     absent: bool = False
     """True if the response said that the key does not exist."""
+    cluster: str | None = field(default=None, compare=False)
+    """The cluster that was asked, if it is known."""
 
 
 def errors_in(results: Mapping[str, Any]) -> list[str]:
@@ -44,6 +46,8 @@ def values_in(results: Mapping[str, Any]) -> dict[str, Any]:
 class FailingQuery(NamedTuple):
     step: Step
     reason: str
+    clusters: frozenset[str]
+    """Those that gave no data, as far as they are known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +74,8 @@ class SourceReader:
             return {"": Unreadable(error.message)}
         query = f"{step.describe()} on {describe(step.options.get('on'))}"
         if errors := errors_in(found):
-            self.failing[query] = FailingQuery(step, errors[0])
+            asked = (e.cluster for e in found.values() if isinstance(e, Unreadable))
+            self.failing[query] = FailingQuery(step, errors[0], frozenset(filter(None, asked)))
         else:
             self.failing.pop(query, None)
             self.answered.add(query)
@@ -105,7 +110,9 @@ class SourceReader:
             node = f" on {reply.display_node}" if reply.node else ""
             reason = f"{step.describe()}{node} ended {reply.outcome.value}: {error_text(reply)}"
             return Unreadable(
-                reason, reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
+                reason,
+                reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT),
+                reply.cluster_tag.name,
             )
         fields = get_protocol(client.over, client.program).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 from typing import Any
@@ -10,8 +10,8 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.clients.flow_steps import CallStep, FlowSpec, flow_steps
 from planc_runtime.clients.outcome import ACCEPTED
-from planc_runtime.engine.clients.follow_up import FollowUp, is_read, is_unauthorized
-from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.engine.clients.sent_operations import is_read, is_unauthorized
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import FLOW_PROCESS, REQUEST, STOPPED_AT, kind_of
 from planc_runtime.interfaces.client import Reply
@@ -31,6 +31,8 @@ class Miss:
     text: str
     is_answer: bool
     """False if the service has not said anything about the work."""
+    lacks_session: bool = False
+    """True if the service refused a new client, which shows no loss."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,10 +78,15 @@ class Remainder:
         )
 
     async def run(
-        self, flow: Operation, history: Sequence[Operation], node: ClusterNode, sender: FollowUp
+        self,
+        flow: Operation,
+        history: Sequence[Operation],
+        client: ClientSpec,
+        send: Callable[[str, Sequence[Any]], Awaitable[Reply]],
+        now: Callable[[], float],
     ) -> Miss | None:
         """Run each step once, with the values that a flow had bound."""
-        names, spec = self._bound(flow, history), sender.spec(self.workload).operations[self.name]
+        names, spec = self._bound(flow, history), client.operations[self.name]
         assert spec.flow is not None
         once = [
             replace(e, poll=replace(e.poll, within=0.0))
@@ -88,7 +95,7 @@ class Remainder:
             for e in spec.flow.steps[self.start : self.end]
         ]
         spec = replace(spec, parameters=tuple(names), returns=None)
-        steps = flow_steps(spec, FlowSpec(tuple(once)), tuple(names.values()), sender.phases.now)
+        steps = flow_steps(spec, FlowSpec(tuple(once)), tuple(names.values()), now)
         last: Reply | None = None
         asked = ""
         while True:
@@ -99,7 +106,7 @@ class Remainder:
             if isinstance(action, tuple):
                 operation, args = action[0].operation, action[1]
                 asked = f"`{operation}({', '.join(map(value_text, args))})`"
-                last = await sender.send(self.workload, node, operation, args)
+                last = await send(operation, args)
 
     def _parameters(self, flow: Operation) -> dict[str, Any]:
         parameters = self.workload.client.operations[self.name].parameters
@@ -150,9 +157,10 @@ def _only_looks(client: Client, step: _Step) -> bool:
 
 
 def _miss(result: Reply, asked: str, last: Reply) -> Miss | None:
-    # A new client lacks the session of the flow's client, so that refusal shows no loss.
-    if STOPPED_AT not in (result.extra or {}) or is_unauthorized(last):
+    if STOPPED_AT not in (result.extra or {}):
         return None
+    if is_unauthorized(last):
+        return Miss("", is_answer=False, lacks_session=True)
     if result.reply_class is ReplyClass.VIOLATED:
         return Miss(f"after {asked}, {result.error}", is_answer=True)
     found = f"ends with {last.error}" if last.error else f"returns {value_text(last.value)}"

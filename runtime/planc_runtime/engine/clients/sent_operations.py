@@ -8,6 +8,7 @@ from planc_runtime.clients.flow_steps import READ_ONLY
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import Http
@@ -33,3 +34,18 @@ def only_reads(client: Client, name: str) -> bool:
     if isinstance(operation.action, Http):
         return operation.action.method in ("GET", "HEAD")
     return not operation.parameters
+
+
+def is_read(client: Client, name: str) -> bool:
+    """Return whether an operation changes nothing, by its verb or else by its HTTP method."""
+    if (operation := client.operations.get(name)) is None:
+        return False
+    if operation.meaning.verb in VERBS:
+        return operation.meaning.verb in READ_ONLY
+    method = operation.action.method if isinstance(operation.action, Http) else None
+    return isinstance(method, str) and method in ("GET", "HEAD")
+
+
+def is_unauthorized(reply: Reply) -> bool:
+    """Return whether a reply asks for a session, which a new client may lack."""
+    return reply.fields.get("status") in (401, 403, "UNAUTHENTICATED", "PERMISSION_DENIED")

@@ -159,7 +159,7 @@ class FinalReads:
             for call, client in zip(
                 map(normalize_operation, call_history.history), call_history.clients, strict=True
             ):
-                if call.f in _VERIFIABLE and _keyed_read(client):
+                if call.f in _VERIFIABLE and keyed_read(client):
                     written.setdefault(client, {})[canonical(call.key)] = (call.key,)
             for client, keys in written.items():
                 endpoints, stream = (
@@ -206,7 +206,7 @@ class FinalReads:
     def _written(self, workload: Workload) -> list[_Arguments]:
         """Return the read arguments for each written key, in the order of first writes."""
         client = self.reserved_keys.reader_of(workload)
-        if client is None or _keyed_read(client) is None:
+        if client is None or keyed_read(client) is None:
             return [()]
         reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
         writes = (o for o in self.oplog.history if o.workload == workload.name and o.f not in reads)
@@ -228,7 +228,7 @@ class FinalReads:
             readers = {
                 canonical(o.key): client
                 for o, client in zip(calls, call_history.clients, strict=True)
-                if o.f != "read" and _keyed_read(client)
+                if o.f != "read" and keyed_read(client)
             }
             # Members and users are added and deleted too, by clients that read nothing.
             data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORING_VERBS}
@@ -322,7 +322,7 @@ class _Reader:
 
     async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
-        write, read = operation_of(self.client, "write"), _keyed_read(self.client)
+        write, read = operation_of(self.client, "write"), keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
             return _Probe()
         now, absences = self.world.now, self.absent_keys
@@ -410,6 +410,6 @@ def _unreadable(client: Client) -> str:
     return f"`{read.name}` takes more than a key, so nothing can be read back"
 
 
-def _keyed_read(client: Client) -> Operation | None:
+def keyed_read(client: Client) -> Operation | None:
     read = operation_of(client, "read")
     return read if read is not None and len(read.parameters) == 1 else None

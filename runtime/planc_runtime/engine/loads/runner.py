@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
@@ -40,29 +40,22 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import Claim
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.version_switches import aligns_loads, seeks_conditions
-from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import count_requests
 from planc_runtime.interfaces.backend import CanExec, SeedsHosts
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads.load_client import LoadStats
+from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
-from planc_vocabulary.additions import Added
 from planc_vocabulary.measures import ERROR_MEASURES
-from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 from planc_vocabulary.system_calls.processes import FORKS_ANY_WORK
-
-_ASKED = 3
-_ASK_TIMEOUT, _ASK_PAUSE = 15.0, 0.25
-_NOT_WORKING = UNANSWERED | {ReplyClass.ERROR, ReplyClass.SHED, ReplyClass.LOGIN_FAILED}
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,32 +210,18 @@ class LoadRunner:
             )
         return load
 
-    async def ask(self, workload: Workload, node: ClusterNode) -> str:
-        """Send some operations of a load to one node. Return what is wrong if it serves none.
+    def new_arguments(
+        self, workload: Workload, operation: str, sent: int
+    ) -> Iterator[Sequence[Any]] | None:
+        """Return the arguments with which a load would go on after some requests of an operation.
 
-        They are not part of the history, so this must wait until every expectation is evaluated.
+        Return None if they depend on the replies of its run, or on values from a schema.
         """
-        try:
-            await self.recovery_watcher.readiness.wait_ready(node)
-        except CannotRun as error:
-            return error.message
-        # A follower may refuse every request.
-        if "leader" in node.service.roles and node.role != "leader":
-            return ""
-        spec = replace(self._spec(workload), clients=1, rate=None, think=0.0, limit=_ASKED)
-        reads = [name for name in spec.mix if spec.operations[name].meaning.verb in READING_VERBS]
-        spec = replace(spec, mix=dict.fromkeys(reads, 1 / len(reads))) if reads else spec
-        deadline = self.context.now() + _ASK_TIMEOUT
-        while True:
-            worker, history = self._worker(workload, spec, [node], 1), History()
-            async with worker.connected() as connections:
-                await worker.drive(connections, history, None, None)
-            self.config.added[Added.RESTART_PROBE] += count_requests(history)
-            if any(o.reply_class not in _NOT_WORKING for o in history):
-                return ""
-            if self.context.now() > deadline:
-                return f"`{history[-1].f}` ended with {history[-1].error}"
-            await asyncio.sleep(_ASK_PAUSE)
+        if workload.values is not None and workload.values.described is not None:
+            return None
+        spec, rng = replace(self._spec(workload), part=sent), self.context.rng("probes", operation)
+        generator = OperationGenerator(spec, rng, self.oplog.values, self.context.now)
+        return generator.independent_arguments(operation, next(self.oplog.processes))
 
     def _spec(self, workload: Workload, rate: Any = None) -> LoadSpec:
         spec = load_spec(workload, self.context, rate)
@@ -259,7 +238,7 @@ class LoadRunner:
         nodes: Sequence[ClusterNode],
         parts: int,
         *,
-        direct: bool = True,
+        direct: bool,
     ) -> LoadWorker:
         client = workload.client
         clients = [

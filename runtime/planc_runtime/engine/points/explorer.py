@@ -10,7 +10,7 @@ from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.point_probe import PointProbe
 from planc_runtime.engine.points.quick_checks import QuickChecks
 from planc_runtime.engine.points.trial_planning import plan_trials
-from planc_runtime.engine.statements.service_recovery import ServiceRecovery
+from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.history.verdict import Result
@@ -24,7 +24,7 @@ _UNSEEN_FILES = (Unseen.MAPPED_FILE, Unseen.NATIVE_IO)
 
 
 class Explorer(QuickChecks):
-    def __init__(self, probe: PointProbe, recovery: ServiceRecovery, *parts: Any) -> None:
+    def __init__(self, probe: PointProbe, recovery: Recovery, *parts: Any) -> None:
         super().__init__(*parts)
         self._probe = probe
         self._recovery = recovery
@@ -80,7 +80,7 @@ class Explorer(QuickChecks):
         state = self._state
         assignment = state.assignment.model_copy(update={"faults": self._supported_faults()})
         state.trials = plan_trials(state.points, assignment, self._mapping)
-        state.is_traced, state.is_all_working = True, self._recovery.is_all_working
+        state.is_traced, state.is_all_working = True, self._recovery.extension.is_all_working
         state.write(self._path)
 
     def _supported_faults(self) -> dict[str, list[str]]:

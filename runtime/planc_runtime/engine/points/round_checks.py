@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from planc_runtime.engine.points.quick_checks import QuickChecks
-from planc_runtime.engine.statements.service_recovery import ServiceRecovery
+from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.errors import Inconclusive
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.actions import Action, Heal
@@ -21,7 +21,7 @@ _ONE_ATTEMPT = 0.3
 
 
 class RoundChecks(QuickChecks):
-    def __init__(self, recovery: ServiceRecovery, *parts: Any) -> None:
+    def __init__(self, recovery: Recovery, *parts: Any) -> None:
         super().__init__(*parts)
         self._recovery = recovery
 
@@ -35,7 +35,7 @@ class RoundChecks(QuickChecks):
         await super().do(action)
         if not isinstance(action, Heal):
             return
-        await self._recovery.check()
+        await self._recovery.check_now()
         results = self._recorder.summary.expectations
         if any(each.result is Result.FAILED for each in results):
             return

@@ -22,7 +22,6 @@ from planc_runtime.engine.points.point_probe import PointProbe, Subject
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.run_block import Block
-from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern
@@ -45,9 +44,8 @@ _MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
 
 
 class TrialLoop(Explorer):
-    def __init__(self, flows: InterruptedFlows, probe: PointProbe, *parts: Any) -> None:
+    def __init__(self, probe: PointProbe, *parts: Any) -> None:
         super().__init__(probe, *parts)
-        self._interrupted_flows = flows
         self._started = time.perf_counter()
         self._sequel: Workload | None = None
         self._idle: list[StepPattern] = []
@@ -180,11 +178,11 @@ class TrialLoop(Explorer):
             self._has_new_iteration = False
             # The plan's load would overwrite the old data, and its compactions undo a bad repair.
             ignored = frozenset(self._state.assignment.load)
-            await replace(self._recovery, ignored=ignored).check(only_proven=True)
+            await self._recovery.check_now(only_proven=True, ignored=ignored)
         async with run as block:
             yield block
         if any(any(flow_checks(each)) for each in workloads):
-            await self._interrupted_flows.check()
+            await self._recovery.flows.check()
 
     @asynccontextmanager
     async def _explore(self, subject: Subject) -> AsyncIterator[Block]:

@@ -42,7 +42,6 @@ def add_remarks(
     found = list(summary.old_programs)
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)
-    # The terminal shows only the first remarks.
     summary.remarks[:0] = dict.fromkeys(found)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from math import inf
 from typing import NamedTuple
 
-from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFaults
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
@@ -18,14 +18,16 @@ class Period(NamedTuple):
 
 def fault_periods(faults: ActiveFaults, *, only_at_steps: bool = False) -> list[Period]:
     """Return the period of each applied fault, including the time to settle after it."""
+    return periods_of(each for each in faults.all if each.is_at_step or not only_at_steps)
+
+
+def periods_of(faults: Iterable[ActiveFault]) -> list[Period]:
     periods = []
-    for fault in faults.all:
+    for fault in faults:
         start, end = fault.record.start, fault.record.end
         if end is None:
             end = start if fault.kind in INSTANT_FAULTS else inf
-        if fault.record.hold is not InjectionStatus.SKIPPED and (
-            fault.is_at_step or not only_at_steps
-        ):
+        if fault.record.hold is not InjectionStatus.SKIPPED:
             periods.append(Period(start, end + SETTLE))
     return periods
 

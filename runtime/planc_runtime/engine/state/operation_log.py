@@ -5,8 +5,8 @@ unique.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from math import inf
 
+from planc_runtime.engine.state.failed_steps import FailedSteps
 from planc_runtime.engine.state.server_errors import ServerErrors
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
@@ -48,8 +48,7 @@ class OperationLog:
     turned_away: list[float] = field(default_factory=list)
     """The times at which the requests of steps ended as they do if the service is busy."""
     server_errors: ServerErrors = field(default_factory=ServerErrors)
-    http_error_at: float = -inf
-    """When the latest `http` step was sent, if it got a server error."""
+    failed_steps: FailedSteps = field(default_factory=FailedSteps)
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
     is_watched: bool = False

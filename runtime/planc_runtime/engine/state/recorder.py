@@ -6,18 +6,20 @@ import sys
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import PurePosixPath
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
-from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import Claim, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 
@@ -107,7 +109,26 @@ class Recorder:
         concern: Concern = Concern.SAFETY,
     ) -> None:
         """Record the verdict on an expectation."""
-        line, further = self._config.line(location), set(verdict.further)
+        self._record(location, self._config.line(location), text, verdict, concern)
+
+    def record_implicit(self, text: str, verdict: Verdict, concern: Concern) -> None:
+        """Record the verdict on a check that no statement asks for, at the scenario's line."""
+        line = replace(locate_scenario(self._config.declaration), text="")
+        self._record(None, line, text, verdict, concern)
+
+    @property
+    def has_failed(self) -> bool:
+        return any(each.result is Result.FAILED for each in self.summary.expectations)
+
+    def _record(
+        self,
+        location: SourceLocation | None,
+        line: PlanLine,
+        text: str,
+        verdict: Verdict,
+        concern: Concern,
+    ) -> None:
+        further = set(verdict.further)
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),

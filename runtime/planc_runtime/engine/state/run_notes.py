@@ -8,6 +8,9 @@ from enum import Enum, auto
 
 from planc_runtime.results.verdict_rule import Ending
 
+WORKLOAD = "workload"
+"""The entry of a verdict's data with the workload that has not recovered."""
+
 
 class Claim(Enum):
     """What an expectation says about loads other than the declared one."""
@@ -33,7 +36,9 @@ class RunNotes:
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
-    ends_in_outage: bool = False
-    """True if the plan expects an outage at the end, or if the declared load itself causes one."""
+    outages: dict[str, str] = field(default_factory=dict)
+    """The workloads that the plan expects to end in an outage, or whose declared load causes one.
+    Each has the remark that says so.
+    """
     began_with_data: bool = False
     is_running_system: bool = False

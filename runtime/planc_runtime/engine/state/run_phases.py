@@ -39,6 +39,8 @@ class RunPhases:
     marks: dict[str, float] = field(default_factory=dict)
     ready_at: float = 0.0
     """The time at which the clusters were ready and the body began."""
+    body_end: float = math.inf
+    """The time at which the body returned."""
     load_since: float | None = None
     """The start of the load that is running now."""
     since: float = -math.inf

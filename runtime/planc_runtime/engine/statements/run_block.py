@@ -125,6 +125,7 @@ class BlockRunner:
         workload_values: WorkloadValues,
         upgrades: Upgrades,
         open_suite: Callable[[Suite], Awaitable[SuiteRunner]],
+        conclude_suite: Callable[[SuiteRunner], Awaitable[None]],
     ) -> None:
         self._config = config
         self._context = context
@@ -137,6 +138,7 @@ class BlockRunner:
         self._workload_values = workload_values
         self._upgrades = upgrades
         self._open_suite = open_suite
+        self._conclude_suite = conclude_suite
         self.suites: dict[Suite, SuiteRunner] = {}
 
     @asynccontextmanager
@@ -166,7 +168,7 @@ class BlockRunner:
             await self.execute(collected, workloads, length, rate, until, suites)
         self._load_runner.check_flows(workloads, began)
         for runner in suites:
-            await runner.conclude()
+            await self._conclude_suite(runner)
 
     async def execute(
         self,

@@ -146,11 +146,13 @@ class StepRunner:
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
             response, quote = await self._executor.http(
-                first, rest[0], **{**options, **step.options}, must=must
+                first, rest[0], **{**options, **step.options}, must=must, location=step.location
             )
             return NamedValue(response, None, step.location, quotes=(quote,))
         on, origin = step.options["on"], step.options.get("origin")
-        reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
+        reply = await self._executor.call(
+            first, rest[0], rest[1:], on, must=must, origin=origin, location=step.location
+        )
         fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
         if why := why_unsent(first, reply, self._faults):
             pending, text = self._recorder.pending, step.describe()

@@ -32,6 +32,10 @@ class Baseline:
             for name in sorted(self._failed)
         }
 
+    @property
+    def left_out_names(self) -> str:
+        return listed(self._failed)
+
     def has_new_failures(self, execution: Execution) -> bool:
         """Return whether more tests fail than before, of those whose names keep changing."""
         return len(execution.failed - self._passed) > len(self._failed - self._passed)

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -30,7 +27,6 @@ async def open_suite(
     recorder: Recorder,
     faults: ActiveFaults,
     overload: OverloadMonitor,
-    wait_ready: Callable[[ClusterNode], Awaitable[object]],
 ) -> SuiteRunner:
     """Raises NotSupported unless the backend runs this host's programs in its own test network."""
     world = topology.world
@@ -44,4 +40,4 @@ async def open_suite(
     topology.hosts[command.host] = None
     await faults.extend_to_new_hosts()
     recorder.summary.other_logs.append(NodeSummary(name=suite.name, log=command.log))
-    return SuiteRunner(command, recorder, faults, overload, wait_ready)
+    return SuiteRunner(command, recorder, faults, overload)

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.run_notes import WORKLOAD, RunNotes
 from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.verdicts.reach import OVERLAPS
@@ -31,10 +31,10 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
 
     Neither run is changed.
     """
-    if declared.notes.ends_in_outage:
-        stress = _without(ResultKind.NOT_SERVING, stress)
+    stress, declared = _without_expected_outages(stress, declared)
     if declared.notes.errors:
-        stress = _without(ResultKind.RACE_ERRORS, stress)
+        races = [e for e in stress.summary.expectations if e.kind is ResultKind.RACE_ERRORS]
+        stress = _without(races, stress)
     overloaded = stress.notes.turned_away > 2 * declared.notes.turned_away
     binding = {
         key: each
@@ -89,9 +89,31 @@ def _mention_stress_run(
         summary.because += "\nthe stress run had sent the same load to this system just before"
 
 
-def _without(kind: ResultKind, stress: FinishedRun) -> FinishedRun:
-    """Drop a failure that the declared load causes too, and that its measures therefore judge."""
-    rest = [each for each in stress.summary.expectations if each.kind is not kind]
+def _without_expected_outages(
+    stress: FinishedRun, declared: FinishedRun
+) -> tuple[FinishedRun, FinishedRun]:
+    """Drop the outages that only the declared run can know to be exempt, and say so."""
+    outages = declared.notes.outages
+    exempt = [
+        each
+        for each in stress.summary.expectations
+        if each.kind is ResultKind.NOT_SERVING and each.data.get(WORKLOAD) in outages
+    ]
+
+    def remarked(run: FinishedRun) -> FinishedRun:
+        remarks = dict.fromkeys(
+            [*run.summary.remarks, *(outages[e.data[WORKLOAD]] for e in exempt)]
+        )
+        return replace(run, summary=run.summary.model_copy(update={"remarks": list(remarks)}))
+
+    return (
+        (remarked(_without(exempt, stress)), remarked(declared)) if exempt else (stress, declared)
+    )
+
+
+def _without(dropped: Sequence[ExpectationSummary], stress: FinishedRun) -> FinishedRun:
+    """Drop failures that the declared load causes too, and that its measures therefore judge."""
+    rest = [each for each in stress.summary.expectations if each not in dropped]
     if len(rest) == len(stress.summary.expectations):
         return stress
     return replace(stress, summary=_judged_again(stress.summary, rest))

@@ -218,7 +218,6 @@ class ScenarioOutcome:
             ]
             if not any(each.kind is ResultKind.FAULT_WITHOUT_EFFECT for each in summary.reasons):
                 idle = ", ".join(f"`{each.text}`" for each in summary.idle_faults)
-                # The terminal shows only the first remarks.
                 summary.remarks[:0] = [f"no effect, as allowed: {idle}"] if idle else []
 
     def _mention_rejected_load(self) -> None:

@@ -30,7 +30,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.outage_claims import CLAIMS_OUTAGE, as_if_recovered
+from planc_runtime.engine.verdicts.outage_claims import CLAIMS_OUTAGE, OUTAGE_OF, as_if_recovered
 from planc_runtime.engine.verdicts.overload_correction import (
     AS_RECORDED,
     OverloadCheck,
@@ -231,7 +231,8 @@ class MeasureChecks:
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
         verdict = _verdict(left, measurement, requirement, compare, limit.reason)
         if verdict.result is Result.PASSED and self._needs_outage(left, window, compare):
-            verdict.data[CLAIMS_OUTAGE] = True
+            of = None if left.of is None else str(value_of(left.of, self.context.scope()))
+            verdict.data.update({CLAIMS_OUTAGE: True, OUTAGE_OF: [left.on and left.on.name, of]})
         return self._with_examples(verdict, left, window)
 
     def _with_examples(self, verdict: Verdict, wanted: Measure, window: Window | None) -> Verdict:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -14,11 +14,10 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.overlaps import ENOUGH, count_overlaps
-from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
-from planc_runtime.results.summary import Reached, Reason, ScenarioSummary
+from planc_runtime.results.summary import Reached, ScenarioSummary
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.scenario_facts import Feature
 
@@ -79,16 +78,12 @@ class Reach:
     summary: ScenarioSummary
     notes: RunNotes
     overlaps: OverlapCheck
-    restarted_nodes: RestartedNodes
     meetings: Meetings
 
-    async def examine(self, body_end: float) -> list[Reason]:
-        """Examine a run after its last expectation, and return why it cannot pass."""
+    def record(self, of_nodes: Iterable[Reached]) -> None:
+        """Record the counts of a run after its last expectation, with those of restarted nodes."""
         expectations = self.summary.expectations
-        # The load of an earlier simulator does not return to nodes, and its plans must still pass.
-        is_required = seeks_conditions(self.config)
         has_failed = any(each.result is Result.FAILED for each in expectations)
-        await self.restarted_nodes.examine(body_end, may_ask=is_required and not has_failed)
         is_checked = any(OVERLAPS in each.data for each in expectations)
         facts = self.config.declaration.facts
         # A race can also show as an error, which a scenario may check with a measure alone.
@@ -99,12 +94,10 @@ class Reach:
         self.summary.reach = [
             *self.overlaps.counts(is_checked=is_checked),
             *(self.meetings.counts() if is_checked else ()),
-            *self.restarted_nodes.counts(),
+            *of_nodes,
         ]
-        self.summary.remarks += self.restarted_nodes.remarks()
-        if is_required and not has_failed:
+        if seeks_conditions(self.config) and not has_failed:
             self.notes.remarks += [*self._without_stress(), *self.meetings.remarks()]
-        return list(self.restarted_nodes.reasons()) if is_required else []
 
     def _without_stress(self) -> Iterator[str]:
         declaration = self.config.declaration

@@ -20,7 +20,7 @@ from planc_runtime.engine.wiring.checks import Checks, build_checks
 from planc_runtime.engine.wiring.evidence import build_evidence
 from planc_runtime.engine.wiring.interpreter import build_hold, build_interpreter
 from planc_runtime.engine.wiring.monitoring import Monitoring, build_monitoring
-from planc_runtime.engine.wiring.recovery import Recovery, build_recovery
+from planc_runtime.engine.wiring.recovery import build_recovery
 from planc_runtime.engine.wiring.requests import Requests, build_requests
 from planc_runtime.engine.wiring.state import RunState, build_state
 from planc_runtime.engine.wiring.statements import build_statements
@@ -61,10 +61,8 @@ def assemble(
         _crash_loops(run, monitoring),
         statements.aborts,
         statements.missed_deadlines,
-        recovery.service,
-        recovery.lasting_errors,
-        recovery.interrupted_flows,
-        _reach(run, checks, recovery),
+        recovery,
+        _reach(run, checks),
         build_hold(run, monitoring, requests, checks, statements, interpreter),
     )
 
@@ -81,10 +79,10 @@ def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
     )
 
 
-def _reach(run: RunState, checks: Checks, recovery: Recovery) -> Reach:
+def _reach(run: RunState, checks: Checks) -> Reach:
     summary, notes = run.recorder.summary, run.recorder.notes
     meetings = Meetings(run.oplog, run.phases, run.faults)
-    return Reach(run.config, summary, notes, checks.overlaps, recovery.restarted_nodes, meetings)
+    return Reach(run.config, summary, notes, checks.overlaps, meetings)
 
 
 def _outcome(

@@ -6,10 +6,10 @@ from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Any
 
+from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.monitoring import Monitoring
-from planc_runtime.engine.wiring.recovery import Recovery
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
@@ -67,14 +67,12 @@ def _variant(
             statements.waiter,
         )
         is_load = Exploration.read(options.points).assignment.is_load
-        explorer_of: Callable[..., Interpreter] = (
-            LoadTracer if is_load else partial(TrialLoop, recovery.interrupted_flows)
-        )
-        return partial(explorer_of, probe, recovery.service, checks.cross_service())
+        explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
+        return partial(explorer_of, probe, recovery, checks.cross_service())
     if options.quick_until is not None:
         from planc_runtime.engine.points.round_checks import RoundChecks
 
-        return partial(RoundChecks, recovery.service, checks.cross_service())
+        return partial(RoundChecks, recovery, checks.cross_service())
     return Interpreter
 
 

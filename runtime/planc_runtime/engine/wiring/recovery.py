@@ -2,50 +2,50 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
-from planc_runtime.engine.clients.follow_up import FollowUp
-from planc_runtime.engine.statements.service_recovery import ServiceRecovery
-from planc_runtime.engine.verdicts.interrupted_flows import InterruptedFlows
-from planc_runtime.engine.verdicts.lasting_errors import LastingErrors
-from planc_runtime.engine.verdicts.restarted_nodes import RestartedNodes
+from planc_runtime.engine.recovery.check import Recovery
+from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
+from planc_runtime.engine.recovery.lasting_errors import LastingErrors
+from planc_runtime.engine.recovery.load_extension import LoadExtension
+from planc_runtime.engine.recovery.probes import Probes
+from planc_runtime.engine.recovery.restarted_nodes import RestartedNodes
+from planc_runtime.engine.recovery.sender import Sender
+from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
-
-
-@dataclass(frozen=True, slots=True)
-class Recovery:
-    service: ServiceRecovery
-    lasting_errors: LastingErrors
-    interrupted_flows: InterruptedFlows
-    restarted_nodes: RestartedNodes
+from planc_vocabulary.additions import Added
 
 
 def build_recovery(
     run: RunState, requests: Requests, evidence: Evidence, statements: Statements
 ) -> Recovery:
     config, topology, recorder = run.config, run.topology, run.recorder
-    oplog, phases, faults, overload = run.oplog, run.phases, run.faults, run.overload
-    service = ServiceRecovery(
+    oplog, phases, faults, commands = run.oplog, run.phases, run.faults, statements.commands
+    exemptions, retries, wait_ready = commands.exemptions, commands.retries, commands.wait_ready
+    sender = Sender(config, topology, phases, requests.client_factory, evidence.load_runner)
+    probes, restart_probes = Probes(sender, retries), Probes(sender, retries, Added.RESTART_PROBE)
+    extension = LoadExtension(
         config,
-        topology,
         recorder,
         oplog,
         phases,
-        faults,
-        overload,
-        statements.waiter,
+        exemptions,
+        retries,
+        wait_ready,
         statements.blocks,
         evidence.sources,
     )
-    follow_up = FollowUp(
-        config, topology, recorder, phases, faults, overload, requests.client_factory
-    )
+    is_ready = evidence.load_runner.recovery_watcher.readiness.wait_ready
     return Recovery(
-        service,
-        LastingErrors(recorder, oplog, phases, faults, follow_up),
-        InterruptedFlows(recorder, oplog, phases, faults, follow_up),
-        RestartedNodes(topology, oplog, phases, faults, evidence.load_runner),
+        config,
+        recorder,
+        phases,
+        exemptions.healings,
+        commands,
+        extension,
+        LastingErrors(recorder, oplog, exemptions, probes),
+        StuckLoads(recorder, oplog, phases, probes),
+        InterruptedFlows(recorder, oplog, phases, faults, exemptions, sender, retries),
+        RestartedNodes(topology, oplog, phases, faults, restart_probes, is_ready),
     )

@@ -9,6 +9,10 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
+from planc_runtime.engine.recovery.commands import CommandRecovery
+from planc_runtime.engine.recovery.exemptions import Exemptions
+from planc_runtime.engine.recovery.healing import Healings
+from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
@@ -42,6 +46,7 @@ class Statements:
     blocks: BlockRunner
     searches: Searches
     aborts: AbortMonitor
+    commands: CommandRecovery
 
 
 def build_statements(
@@ -68,6 +73,9 @@ def build_statements(
     injectors = _injectors(run, requests, evidence, checks, steps, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
+    exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
+    retries = Retries(phases.now, run.overload, is_simulated=run.simulator is not None)
+    commands = CommandRecovery(recorder, exemptions, retries, startup.waiter.wait_ready)
     blocks = BlockRunner(
         config,
         context,
@@ -79,7 +87,8 @@ def build_statements(
         evidence.load_runner,
         values,
         startup.upgrader,
-        partial(_open_suite, run, startup.waiter),
+        partial(_open_suite, run),
+        commands.after_block,
     )
     backlog = BacklogDrain(run.topology, context, oplog, phases, blocks, config.added)
     searches = Searches(
@@ -95,7 +104,15 @@ def build_statements(
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
     return Statements(
-        missed_deadlines, steps, injectors, launcher, startup.waiter, blocks, searches, aborts
+        missed_deadlines,
+        steps,
+        injectors,
+        launcher,
+        startup.waiter,
+        blocks,
+        searches,
+        aborts,
+        commands,
     )
 
 
@@ -126,7 +143,7 @@ def _injectors(
     )
 
 
-async def _open_suite(run: RunState, waiter: StartWaiter, suite: Suite) -> SuiteRunner:
+async def _open_suite(run: RunState, suite: Suite) -> SuiteRunner:
     # Imported late, because few scenarios run a test suite.
     from planc_runtime.engine.suites.factory import open_suite
 
@@ -138,5 +155,4 @@ async def _open_suite(run: RunState, waiter: StartWaiter, suite: Suite) -> Suite
         run.recorder,
         run.faults,
         run.overload,
-        waiter.wait_ready,
     )

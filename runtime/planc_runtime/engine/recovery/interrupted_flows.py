@@ -11,13 +11,17 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import islice
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, requests_of
-from planc_runtime.engine.clients.follow_up import FollowUp
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
+from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions
+from planc_runtime.engine.recovery.messages import subject_of
+from planc_runtime.engine.recovery.retries import Retries
+from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
@@ -27,8 +31,10 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import STOPPED_AT
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
 from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.recovery_exemptions import NO_SESSION, RESULTS_EXPIRE, Checked
 from planc_vocabulary.result_kinds import LOST, ResultKind
 
 _MAX_FLOWS, _COMPARED = 500, 3
@@ -41,30 +47,38 @@ class InterruptedFlows:
     oplog: OperationLog
     phases: RunPhases
     faults: ActiveFaults
-    follow_up: FollowUp
+    exemptions: Exemptions
+    sender: Sender
+    retries: Retries
     _examined: set[int] = field(default_factory=set)
     """A hunt checks after each trial, and a look may have taken a flow's result."""
 
     async def check(self) -> None:
         """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
-        for workload in dict.fromkeys(self.phases.workloads if self.follow_up.is_healed else ()):
-            for name in dict.fromkeys(name for name, _ in flow_checks(workload)):
-                history, alike = (
-                    self.oplog.history,
-                    with_same_flows(workload, self.phases.workloads),
-                )
-                flows = flows_of(alike, name, history)
-                new = [
-                    o for o in flows_of([workload], name, flows) if o.index not in self._examined
-                ]
-                self._examined.update(o.index for o in new)
-                for position, stopped in _interrupted(new, fault_periods(self.faults)).items():
-                    rest = Remainder.of(workload, name, position)
-                    if rest is None or self.follow_up.has_failed:
-                        continue
-                    if verdict := await self._verdict(rest, stopped, flows):
-                        location = rest.check.location
-                        self.recorder.record_expectation(location, verdict.wanted, verdict)
+        try:
+            for workload in dict.fromkeys(self.phases.workloads if self.faults.all else ()):
+                for name in dict.fromkeys(name for name, _ in flow_checks(workload)):
+                    await self._check(workload, name)
+        finally:
+            await self.sender.close()
+
+    async def _check(self, workload: Workload, name: str) -> None:
+        alike = with_same_flows(workload, self.phases.workloads)
+        flows = flows_of(alike, name, self.oplog.history)
+        new = [o for o in flows_of([workload], name, flows) if o.index not in self._examined]
+        self._examined.update(o.index for o in new)
+        for position, stopped in _interrupted(new, fault_periods(self.faults)).items():
+            rest = Remainder.of(workload, name, position)
+            if rest is None or self.recorder.has_failed:
+                continue
+            if excuse := self.exemptions.of_nodes(self.sender.nodes(workload), Checked.FLOW):
+                self._announce(excuse, rest)
+            elif verdict := await self._verdict(rest, stopped, flows):
+                self.recorder.record_expectation(rest.check.location, verdict.wanted, verdict)
+
+    def _announce(self, excuse: Excuse, rest: Remainder) -> None:
+        subject = subject_of(rest.workload.on.name, [rest.name])
+        self.exemptions.announce(excuse, f"the interrupted flows {subject}")
 
     async def _verdict(
         self, rest: Remainder, stopped: Sequence[Operation], flows: Sequence[Operation]
@@ -77,34 +91,31 @@ class InterruptedFlows:
                 continue
             if await self._perishes(rest, flow, flows):
                 return self._undecided(rest, sample)
-            if miss := await self._wait_for(rest, flow):
+            look = partial(self._look, rest, flow)
+            if miss := await self.retries.lasting(look, self.retries.default):
                 return self._lost(rest, flow, miss, len(stopped))
         return None
 
     async def _look(self, rest: Remainder, flow: Operation) -> Miss | None:
         """Run the remainder of a flow on one node after another, until one has its result."""
-        misses = []
-        for node in self.follow_up.nodes(rest.workload):
-            miss = await rest.run(flow, self.oplog.history.operations, node, self.follow_up)
-            if miss is None:
+        misses, workload, history = [], rest.workload, self.oplog.history.operations
+        for node in self.sender.running_nodes(workload):
+            send = partial(self.sender.send, workload, node)
+            miss = await rest.run(flow, history, self.sender.spec(workload), send, self.phases.now)
+            if miss is not None and miss.lacks_session:
+                self._announce(Excuse(NO_SESSION), rest)
+            if miss is None or miss.lacks_session:
                 return None
             misses.append(miss)
+        await self.sender.close()
         # A node that is silent may have the result.
         return min(misses, key=lambda each: each.is_answer, default=None)
-
-    async def _wait_for(self, rest: Remainder, flow: Operation) -> Miss | None:
-        miss = None
-        async for _ in self.follow_up.attempts():
-            if (miss := await self._look(rest, flow)) is None:
-                break
-        return miss
 
     async def _perishes(self, rest: Remainder, flow: Operation, flows: Sequence[Operation]) -> bool:
         """Return whether flows that no fault has touched lose their results at this flow's age."""
         history, age = self.oplog.history.operations, self.phases.now() - flow.invoked
-        last_fault = max(
-            (e.record.start for e in self.faults.all if e.kind in HEALED_BY_START), default=0.0
-        )
+        faults = self.exemptions.healings.of(rest.workload.on.name).faults
+        last_fault = max((e.record.start for e in faults if e.kind in HEALED_BY_START), default=0.0)
         later = (o for o in flows if o.invoked > max(last_fault, flow.invoked) and o.succeeded)
         intact = (o for o in later if not rest.is_superseded(o, history))
         if not rest.is_last:
@@ -128,7 +139,7 @@ class InterruptedFlows:
                 measured = f"{text}; `{last.f}` of one ended with {last.error}"
                 verdict = inconclusive(describe(rest.check.condition), measured)
                 return replace(verdict, kind=ResultKind.FLOWS_STOPPED)
-        self.recorder.summary.remarks.append(text)
+        self._announce(Excuse(RESULTS_EXPIRE), rest)
         return None
 
     def _lost(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> Verdict:

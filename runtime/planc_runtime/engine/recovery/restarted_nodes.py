@@ -8,11 +8,17 @@ from dataclasses import dataclass, field
 from math import inf
 
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.recovery.answers import may_block, only_looks
+from planc_runtime.engine.recovery.probes import Probes
+from planc_runtime.engine.recovery.readiness import WaitReady
+from planc_runtime.engine.recovery.retries import Schedule
+from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
+from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import UNANSWERED
@@ -20,6 +26,9 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.results.summary import Reached, Reason
 from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.result_kinds import ResultKind
+
+_FIRST_ANSWER = Schedule(15.0, longest_pause=0.25)
+"""The check of the whole load has waited before, and judges whether the service has recovered."""
 
 
 @dataclass(slots=True)
@@ -53,19 +62,20 @@ class RestartedNodes:
     oplog: OperationLog
     phases: RunPhases
     faults: ActiveFaults
-    loads: LoadRunner
+    probes: Probes
+    wait_ready: WaitReady
     _incarnations: list[_Incarnation] = field(default_factory=list)
     _bypassed: list[_Incarnation] = field(default_factory=list)
     """Those that no load can reach, and whose cluster got calls that only other nodes answered."""
-    _answers: Counter[str | None] = field(default_factory=Counter)
+    _answers: Counter[ClusterNode] = field(default_factory=Counter)
     """The answers of each node since its first restart."""
 
-    async def examine(self, body_end: float, *, may_ask: bool) -> None:
+    async def examine(self, *, may_ask: bool) -> None:
         """Count the answers of restarted nodes, and ask those that the load has not reached.
 
         A node may start so slowly that the load ends first, which must not fail a healthy system.
         """
-        restarts = list(self._restarts(body_end))
+        restarts = list(self._restarts())
         self._incarnations = self._in_path(restarts)
         self._bypassed = [each for each in restarts if self._is_bypassed(each)]
         problems: dict[ClusterNode, str] = {}
@@ -73,18 +83,38 @@ class RestartedNodes:
             is_up = each.until == inf and each.node.running
             if may_ask and is_up and not each.answers and each.workload is not None:
                 if each.node not in problems:
-                    problems[each.node] = await self.loads.ask(each.workload, each.node)
+                    problems[each.node] = await self._ask(each.workload, each.node)
                     each.problem = problems[each.node]
                 each.late = not problems[each.node]
 
-    def _restarts(self, body_end: float) -> Iterator[_Incarnation]:
+    async def _ask(self, workload: Workload, node: ClusterNode) -> str:
+        """Send some operations of a load to one node. Return what is wrong if it serves none."""
+        try:
+            await self.wait_ready(node)
+        except CannotRun as error:
+            return error.message
+        sent, client = requests_by_operation(self.oplog.history, workload), workload.client
+        # A follower may refuse every request.
+        if not sent or ("leader" in node.service.roles and node.role != "leader"):
+            return ""
+
+        def merit(name: str) -> tuple[bool, bool, bool]:
+            has_worked = any(is_served(workload, each) for each in sent[name])
+            return has_worked, only_looks(client, name), not may_block(client, name)
+
+        name = max(sent, key=merit)
+        suspect = Suspect(workload, name, [node], sent[name], Tolerance(FEWEST, FEWEST - 1))
+        outages = await self.probes.outages([suspect], _FIRST_ANSWER)
+        return "".join(f"`{name}` ended with {each.reply.error}" for each in outages)
+
+    def _restarts(self) -> Iterator[_Incarnation]:
         restarts = [
             each
             for each in self.faults.all
             if each.kind in HEALED_BY_START and each.record.hold is not InjectionStatus.SKIPPED
         ]
         # The end of a block restarts its nodes to clean up, which the plan does not test.
-        ends = [*(block.end for block in self.phases.blocks), body_end]
+        ends = [*(block.end for block in self.phases.blocks), self.phases.body_end]
         for position, fault in enumerate(restarts):
             start, end = fault.record.start, fault.record.end
             if end is None or any(start < each <= end for each in ends):
@@ -107,18 +137,20 @@ class RestartedNodes:
             for load in block.loads
             if node.name in load.nodes
         }
-        routed = (each for each in self.phases.workloads if each.client.route != "leader")
+        own = (each for each in self.phases.workloads if each.on.name == node.cluster)
+        routed = (each for each in own if each.client.route != "leader")
         return next((each for each in routed if each.name in names), None)
 
     def _in_path(self, restarts: list[_Incarnation]) -> list[_Incarnation]:
         """Count the answers of each incarnation, and keep those that a load could have used."""
-        by_node: dict[str | None, list[_Incarnation]] = {}
+        by_node: dict[tuple[str | None, str | None], list[_Incarnation]] = {}
         for each in restarts:
-            by_node.setdefault(each.node.name, []).append(each)
+            by_node.setdefault((each.node.cluster, each.node.name), []).append(each)
         for o in self.oplog.history if restarts and self.phases.workloads else ():
-            if o.node in by_node and o.completed is not None and o.reply_class not in UNANSWERED:
-                self._answers[o.node] += any(each.since <= o.invoked for each in by_node[o.node])
-                for each in by_node[o.node]:
+            own = by_node.get((o.cluster, o.node))
+            if own and o.completed is not None and o.reply_class not in UNANSWERED:
+                self._answers[own[0].node] += any(each.since <= o.invoked for each in own)
+                for each in own:
                     each.answers += each.since <= o.invoked < each.until
                     if o.invoked < each.fault.record.start and o.workload:
                         each.served_before |= o.served
@@ -131,20 +163,23 @@ class RestartedNodes:
     def _is_bypassed(self, each: _Incarnation) -> bool:
         if each.workload is not None or each.answers or "leader" in each.node.service.roles:
             return False
-        peers = {node.name for node in self.topology.nodes_of(each.node.cluster)}
-        answered = {
-            o.node
+        calls = [
+            o
             for calls in self.oplog.calls.values()
             for o in calls
             if each.fault.record.start <= o.invoked < each.until
-        }
-        together = (f.record for f in self.faults.all if f.record.line == each.fault.record.line)
-        restarted = {name for record in together for name in record.targets}
-        return bool(answered & peers) and answered.isdisjoint(restarted)
+        ]
+        asked = [node for node in self.topology.nodes() if any(map(node.received, calls))]
+        together = (f for f in self.faults.all if f.record.line == each.fault.record.line)
+        restarted = {node.machine for fault in together for node in fault.nodes}
+        has_peer = any(node.cluster == each.node.cluster for node in asked)
+        return has_peer and restarted.isdisjoint(node.machine for node in asked)
 
     def remarks(self) -> Iterator[str]:
         """Yield a remark for each restarted node that the plan's calls have missed."""
-        for name in dict.fromkeys(e.node.name for e in self._bypassed if not e.is_new_version):
+        for name in dict.fromkeys(
+            e.node.display_name for e in self._bypassed if not e.is_new_version
+        ):
             yield f"no call reached {name} after its restart; to test it, write `on {name}`"
 
     def reasons(self) -> Iterator[Reason]:
@@ -153,11 +188,11 @@ class RestartedNodes:
             each.fault.record.line for each in self._incarnations if each.answers or each.late
         }
         for each in (each for each in self._bypassed if each.is_new_version):
-            name = each.node.name
+            name = each.node.display_name
             text = f"no call reached {name} while it ran this version: write `on {name}`"
             yield Reason(kind=ResultKind.NODE_NOT_ASKED, line=each.fault.record.line, text=text)
         for each in self._incarnations:
-            name, line = each.node.name, each.fault.record.line
+            name, line = each.node.display_name, each.fault.record.line
             if each.problem:
                 text = (
                     f"{name} answered no request of the load after {each.event}, and when planc "
@@ -177,8 +212,8 @@ class RestartedNodes:
         """Yield the number of answers of each node after its restarts."""
         for node in dict.fromkeys(each.node for each in self._incarnations):
             own = [each for each in self._incarnations if each.node is node]
-            answers, event = self._answers[node.name], own[-1].event
-            text = f"{plural(answers, 'answer')} from {node.name} after {event}"
+            answers, event = self._answers[node], own[-1].event
+            text = f"{plural(answers, 'answer')} from {node.display_name} after {event}"
             if not answers and own[-1].late:
-                text = f"{node.name} was asked only after the scenario"
-            yield Reached(condition="restarted", node=node.name, count=answers, text=text)
+                text = f"{node.display_name} was asked only after the scenario"
+            yield Reached(condition="restarted", node=node.display_name, count=answers, text=text)

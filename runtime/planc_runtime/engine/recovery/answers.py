@@ -1,0 +1,76 @@
+"""The definition of an error, which is the same for every protocol and every check of recovery."""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+
+from planc_runtime.engine.clients.sent_operations import is_read, only_reads
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.plan.entities import Client
+from planc_vocabulary.operation_verbs import VERBS
+
+_ERRORS = frozenset(
+    {
+        ReplyClass.ERROR,
+        ReplyClass.SHED,
+        ReplyClass.ABORTED,
+        ReplyClass.UNDECODABLE,
+        ReplyClass.MISSING_COLUMN,
+        ReplyClass.LOGIN_FAILED,
+        ReplyClass.CONNECTION_LOST,
+    }
+)
+_UNCONDITIONAL = frozenset({"write", "add", "append", "increment", "txn"})
+"""The changes that a healthy store makes in any state, unlike those of a lock or a full queue."""
+_MAY_BLOCK = frozenset({"acquire", "dequeue", "pop", "watch"})
+_DENY_ON_ERROR = frozenset({"sql", "redis"})
+"""The protocols whose replies do not tell a broken server from an invalid request."""
+
+
+class Answer(Enum):
+    SERVED = auto()
+    """The request succeeded, or the application declined it, as with a conflict."""
+    ERROR = auto()
+    SILENCE = auto()
+    """Nothing answered in time. Slowness alone can cause this."""
+
+
+def answer_of(client: Client, operation: str, found: ReplyClass) -> Answer:
+    """Return what a reply says about the health of a service."""
+    if found is ReplyClass.OK:
+        return Answer.SERVED
+    if found in _ERRORS or _is_groundless_refusal(client, operation, found):
+        return Answer.ERROR
+    return Answer.SILENCE if found in UNANSWERED else Answer.SERVED
+
+
+def _is_groundless_refusal(client: Client, operation: str, found: ReplyClass) -> bool:
+    """Return whether no state of a healthy application explains a refusal."""
+    if operation not in client.operations:
+        return False
+    if found is ReplyClass.DENIED:
+        is_valid_always = only_looks(client, operation) or _always_applies(client, operation)
+        return client.over in _DENY_ON_ERROR or is_valid_always
+    return found is ReplyClass.NOT_FOUND and _always_applies(client, operation)
+
+
+def only_looks(client: Client, operation: str) -> bool:
+    """Return whether an operation is a read, or a flow of reads."""
+    is_flow = len(client.operations_within(operation)) > 1
+    return only_reads(client, operation) if is_flow else is_read(client, operation)
+
+
+def _always_applies(client: Client, operation: str) -> bool:
+    meaning = client.operations[operation].meaning
+    return meaning.verb in _UNCONDITIONAL and "token" not in meaning.roles
+
+
+def depends_on_state(client: Client, operation: str) -> bool:
+    """Return whether an operation's verb says that a healthy service may not carry it out."""
+    is_known = client.operations[operation].meaning.verb in VERBS
+    return is_known and not (is_read(client, operation) or _always_applies(client, operation))
+
+
+def may_block(client: Client, operation: str) -> bool:
+    """Return whether an operation times out on a healthy service, as on an empty queue."""
+    return client.operations[operation].meaning.verb in _MAY_BLOCK

@@ -1,0 +1,74 @@
+"""The entry point of the judgement of recovery, for a scenario's end and for a hunt's rounds."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from planc_runtime.engine.recovery.commands import CommandRecovery
+from planc_runtime.engine.recovery.healing import Healings
+from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
+from planc_runtime.engine.recovery.lasting_errors import LastingErrors
+from planc_runtime.engine.recovery.load_extension import Demand, LoadExtension
+from planc_runtime.engine.recovery.restarted_nodes import RestartedNodes
+from planc_runtime.engine.recovery.stuck_loads import StuckLoads
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.version_switches import seeks_conditions
+from planc_runtime.results.summary import Reason
+
+
+@dataclass(frozen=True, slots=True)
+class Recovery:
+    config: ScenarioConfig
+    recorder: Recorder
+    phases: RunPhases
+    healings: Healings
+    commands: CommandRecovery
+    extension: LoadExtension
+    lasting_errors: LastingErrors
+    stuck_loads: StuckLoads
+    flows: InterruptedFlows
+    restarted_nodes: RestartedNodes
+
+    async def check_at_end(self) -> list[Reason]:
+        """Judge a run whose faults are healed, and whose expectations have all been evaluated.
+
+        Return a reason for each restarted node that nothing has tested.
+        """
+        # A run that explores failure points has been judged after each trial.
+        if self.config.options.points is None:
+            await self._check_loads()
+        # The load of an earlier simulator does not return to nodes, and its plans must still pass.
+        is_required, nodes = seeks_conditions(self.config), self.restarted_nodes
+        await nodes.examine(may_ask=is_required and not self.recorder.has_failed)
+        self.recorder.summary.remarks += nodes.remarks()
+        return list(nodes.reasons()) if is_required else []
+
+    async def _check_loads(self) -> None:
+        await self.commands.check()
+        await self.extension.check(Demand(only_proven=not self._may_precede_requests))
+        workloads = list(dict.fromkeys(self.phases.workloads))
+        await self.stuck_loads.check([e for e in workloads if not self._was_reached(e.on.name)])
+        if self.healings.applied:
+            await self.lasting_errors.check(workloads)
+        await self.flows.check()
+
+    async def check_now(self, *, only_proven: bool = False, ignored: Collection[str] = ()) -> None:
+        """Judge a run that goes on. `ignored` names the workloads that must not be repeated."""
+        await self.commands.check()
+        only_proven = only_proven or not self._may_precede_requests
+        await self.extension.check(Demand(only_proven, judges_ending=True, ignored=ignored))
+
+    def seconds_taken(self, waited_until: float) -> float:
+        """Return the time from the last heal until everything worked and the checks held."""
+        return self.extension.seconds_taken(max(waited_until, self.commands.recovered_at))
+
+    def _was_reached(self, cluster: str) -> bool:
+        return self.healings.of(cluster).is_direct
+
+    @property
+    def _may_precede_requests(self) -> bool:
+        """A fault at a step can break an operation before its first attempt."""
+        return bool(self.healings.faults.at_steps())

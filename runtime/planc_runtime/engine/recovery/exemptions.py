@@ -1,0 +1,157 @@
+"""Detection of the exemptions that apply to a run, and the remark that names each of them.
+
+`planc_vocabulary.recovery_exemptions` is their table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from math import inf
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.recovery.healing import Healings, end_of, has_exited
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.failed_steps import StepEnding
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.outage_claims import CLAIMS_OUTAGE, OUTAGE_OF
+from planc_runtime.faults.active_fault_registry import ActiveFault
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.plan.entities import Workload
+from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.recovery_exemptions import Checked, Exemption
+
+
+@dataclass(frozen=True, slots=True)
+class Excuse:
+    """An exemption with its cause in one run."""
+
+    exemption: Exemption
+    line: str = ""
+    node: str = ""
+
+    def remark(self, subject: str) -> str:
+        reason = self.exemption.reason.format(line=self.line, node=self.node)
+        return f"recovery of {subject} was not checked: {reason}"
+
+
+def caused_by(exemption: Exemption, fault: ActiveFault) -> Excuse:
+    names = (e.display_name if isinstance(e, ClusterNode) else e.name for e in fault.nodes)
+    return Excuse(exemption, fault.record.line, ", ".join(names))
+
+
+@dataclass(frozen=True, slots=True)
+class Exemptions:
+    config: ScenarioConfig
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    healings: Healings
+
+    @property
+    def is_tagged(self) -> bool:
+        declaration = self.config.declaration
+        return SERVES_AGAIN in (*declaration.plan.tags, *declaration.tags)
+
+    @property
+    def of_loads(self) -> Checked:
+        return Checked.TAGGED_LOAD if self.is_tagged else Checked.LOAD
+
+    def announce(self, excuse: Excuse, subject: str) -> None:
+        """Say that a check is skipped. No exemption may be used without this."""
+        remark, remarks = excuse.remark(subject), self.recorder.summary.remarks
+        if remark not in remarks:
+            remarks.append(remark)
+
+    def of_nodes(self, nodes: Sequence[ClusterNode], checked: Checked) -> Excuse | None:
+        """Return why some nodes need not serve, because of them or of a node that they use."""
+        found = self._of_used(self.healings.used_by(nodes))
+        return next((each for each in found if checked in each.exemption.covers), None)
+
+    def of_changes(self, nodes: Sequence[ClusterNode]) -> Excuse | None:
+        """Return why some nodes may stay read-only."""
+        if self.of_loads not in table.EXHAUSTED.covers:
+            return None
+        faults = self._faults_on(self.healings.used_by(nodes))
+        return next(_caused(table.EXHAUSTED, faults), None)
+
+    def of_measures(self, workload: Workload, operation: str | None) -> Excuse | None:
+        """Return the measure that demands errors of an operation, or with None of all of them."""
+        if self.of_loads not in table.EXPECTED_BY_MEASURE.covers:
+            return None
+        for each in self.recorder.summary.expectations:
+            if each.result is Result.PASSED and each.data.get(CLAIMS_OUTAGE):
+                load, name = each.data[OUTAGE_OF]
+                if load in (None, workload.name) and name in (None, operation):
+                    return Excuse(table.EXPECTED_BY_MEASURE, each.line)
+        return None
+
+    def of_reply(self, node: ClusterNode, reply: Reply) -> Excuse | None:
+        """Return the step that expects the refusal which a node still gives, such as 429."""
+        if self.of_loads not in table.EXPECTED_BY_STEP.covers:
+            return None
+        ending = reply.reply_class, reply.fields.get("status")
+        steps = self._failed_steps(self.healings.used_by([node]))
+        return next(
+            (self._expected_by(e) for e in steps if (e.reply_class, e.status) == ending), None
+        )
+
+    def _of_used(self, used: set[ClusterNode]) -> Iterator[Excuse]:
+        faults = self._faults_on(used)
+        unhealed = [each for each in faults if self._outlasts_load(each)]
+        yield from _caused(table.DAMAGED_FILES, faults)
+        yield from _caused(table.LEFT_DOWN, unhealed)
+        if len(unhealed) == len(faults):
+            yield from _caused(table.NEVER_HEALED, unhealed)
+        yield from _caused(table.SYNC_IN_DOUBT, syncs_in_doubt(faults, used))
+        for node in self.healings.topology.nodes():
+            if node in used and has_exited(node):
+                yield Excuse(table.EXITED, node=node.display_name)
+        for step in self._failed_steps(used):
+            if step.shows_outage:
+                yield self._expected_by(step)
+
+    def _failed_steps(self, used: set[ClusterNode]) -> Iterator[StepEnding]:
+        healed = max(map(end_of, self._faults_on(used)), default=0.0)
+        # A URL that names no node may lead to any.
+        hosts = {None, *(each.machine for each in used)}
+        steps = self.oplog.failed_steps.last.values()
+        return (each for each in steps if each.invoked >= healed and each.machine in hosts)
+
+    def _expected_by(self, step: StepEnding) -> Excuse:
+        return Excuse(table.EXPECTED_BY_STEP, str(self.config.line(step.location)))
+
+    def _faults_on(self, nodes: set[ClusterNode]) -> list[ActiveFault]:
+        return [each for each in self.healings.applied if self.healings.targets(each, nodes)]
+
+    def _outlasts_load(self, fault: ActiveFault) -> bool:
+        """What the end of the last load heals is cleanup, which the plan does not test."""
+        body_end = self.phases.body_end
+        load_end = max((e.end for e in self.phases.blocks if e.driven), default=body_end)
+        return any(fault.record.start < each <= end_of(fault) for each in (load_end, body_end))
+
+
+def _caused(exemption: Exemption, faults: Iterable[ActiveFault]) -> Iterator[Excuse]:
+    return (caused_by(exemption, each) for each in faults if each.kind in exemption.faults)
+
+
+def syncs_in_doubt(
+    faults: Sequence[ActiveFault], nodes: Iterable[ClusterNode]
+) -> list[ActiveFault]:
+    """Return the faults after which one of some nodes has not started again."""
+    hosts = {each.machine for each in nodes}
+    starts = ((e.machine, end_of(f)) for f in faults if f.kind in HEALED_BY_START for e in f.nodes)
+    started = dict(sorted(starts))
+    return [
+        fault
+        for fault in faults
+        if fault.kind in table.SYNC_IN_DOUBT.faults
+        if any(
+            e.machine in hosts and started.get(e.machine, -inf) < end_of(fault) for e in fault.nodes
+        )
+    ]

@@ -1,0 +1,97 @@
+"""The faults that can have reached a cluster, and the time at which they were healed."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from math import inf
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
+from planc_runtime.interfaces.backend import ObservesCalls
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_vocabulary.faults import HEALED_BY_START
+
+
+@dataclass(frozen=True, slots=True)
+class Healing:
+    faults: Sequence[ActiveFault]
+    """In the order of their injection."""
+    is_direct: bool
+    """False if no fault was seen to reach the cluster, so that these are all faults."""
+
+    @property
+    def first_fault(self) -> float:
+        return min((each.record.start for each in self.faults), default=inf)
+
+    @property
+    def last_fault(self) -> float:
+        return max((each.record.start for each in self.faults), default=0.0)
+
+    @property
+    def healed_at(self) -> float:
+        """It is infinite while a fault is active."""
+        return max(map(end_of, self.faults), default=0.0)
+
+    def later_restarts(self) -> Iterator[tuple[float, ActiveFault]]:
+        """Yield each restart that came after all earlier faults had healed, with that time."""
+        healed = -inf
+        for each in sorted(self.faults, key=lambda each: each.record.start):
+            if -inf < healed < each.record.start and each.kind in HEALED_BY_START:
+                yield healed, each
+            healed = max(healed, end_of(each))
+
+
+@dataclass(frozen=True, slots=True)
+class Healings:
+    topology: Topology
+    faults: ActiveFaults
+
+    def of(self, cluster: str) -> Healing:
+        """A cluster can depend on another through files, so it is checked after any fault."""
+        used = self.used_by(self.topology.nodes_of(cluster))
+        direct = [each for each in self.applied if self.targets(each, used)]
+        return Healing(direct or self.applied, bool(direct))
+
+    @property
+    def applied(self) -> list[ActiveFault]:
+        return [each for each in self.faults.all if each.record.hold is not InjectionStatus.SKIPPED]
+
+    def targets(self, fault: ActiveFault, nodes: Iterable[ClusterNode]) -> bool:
+        """Return whether a fault can affect some nodes. Any node may use a mock or a link."""
+        hit = {each.machine for each in fault.nodes if not each.is_mock}
+        return not hit or any(each.machine in hit for each in nodes)
+
+    def used_by(self, nodes: Iterable[ClusterNode]) -> set[ClusterNode]:
+        """Return some nodes with those that they declare or were seen to use, also indirectly.
+
+        Without a view of the traffic, any node may use any other.
+        """
+        world, everyone = self.topology.world, self.topology.nodes()
+        calls = world.calls() if isinstance(world, ObservesCalls) else None
+        if calls is None:
+            return set(everyone)
+        by_host, called = {each.machine: each for each in everyone}, defaultdict(list)
+        for source, target in calls:
+            if target in by_host:
+                called[source].append(by_host[target])
+        used, pending = set[ClusterNode](), list(nodes)
+        while pending:
+            if (node := pending.pop()) not in used:
+                used.add(node)
+                pending += called[node.machine]
+                declared = () if node.declaration is None else node.declaration.depends
+                pending += (e for each in declared for e in self.topology.nodes_of(each.cluster))
+        return used
+
+
+def end_of(fault: ActiveFault) -> float:
+    if fault.record.end is not None:
+        return fault.record.end
+    return fault.record.start if fault.kind in INSTANT_FAULTS else inf
+
+
+def has_exited(node: ClusterNode) -> bool:
+    return bool(node.starts) and not (node.running or node.restarting or node.completed)

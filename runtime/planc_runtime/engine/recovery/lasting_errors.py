@@ -1,0 +1,207 @@
+"""The implicit expectation that each operation of a load works when the run ends.
+
+Errors violate no property of a history, so every check may pass on a store that a crash has ruined.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import islice
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.recovery import messages
+from planc_runtime.engine.recovery.answers import Answer, depends_on_state, may_block, only_looks
+from planc_runtime.engine.recovery.damaged_keys import damaged_keys
+from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
+from planc_runtime.engine.recovery.later_restarts import unfinished_outages
+from planc_runtime.engine.recovery.probes import Outage, Probes
+from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
+from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_notes import WORKLOAD
+from planc_runtime.history.verdict import Concern, Verdict
+from planc_runtime.plan.entities import Workload
+from planc_vocabulary import recovery_exemptions as table
+
+_REACHES_ANY_NODE = frozenset({"python", "exec"})
+"""These clients are programs, which may use other nodes than the one that they are given."""
+
+
+@dataclass(frozen=True, slots=True)
+class LastingErrors:
+    recorder: Recorder
+    oplog: OperationLog
+    exemptions: Exemptions
+    probes: Probes
+
+    async def check(self, workloads: Sequence[Workload]) -> None:
+        """Record a verdict for each workload that has not recovered, and is not exempt."""
+        endings = [ending for each in workloads if (ending := self._ending(each))]
+        suspects = {each.workload: list(self._suspects(each)) for each in endings}
+        if self.recorder.has_failed:
+            # Waiting could not change the verdict.
+            for ending in endings:
+                healed = ending.healing.healed_at
+                seen = (messages.errors_after(each, healed) for each in suspects[ending.workload])
+                self.recorder.summary.remarks += next(filter(None, seen), [])
+            return
+        everyone = [each for own in suspects.values() for each in own]
+        outages = await self.probes.outages(everyone, self.probes.retries.default)
+        for ending in endings:
+            own = [each for each in outages if each.suspect.workload is ending.workload]
+            if verdict := self._verdict(ending, own) or self._before_restarts(ending):
+                record_outage(self.recorder, ending.workload, verdict)
+
+    # --- what must work ---
+
+    def _ending(self, workload: Workload) -> LoadEnding | None:
+        """Return the requests of a workload to the nodes that must serve it again, if any."""
+        cluster, nodes = workload.on.name, self.probes.sender.nodes(workload)
+        claim = self.exemptions.of_measures(workload, None)
+        excuses: dict[ClusterNode, Excuse | None] = dict.fromkeys(nodes, claim)
+        is_whole = workload.client.over in _REACHES_ANY_NODE or workload.client.program
+        for node in (each for each in nodes if not excuses[each]):
+            used = self.exemptions.healings.topology.nodes_of(cluster) if is_whole else [node]
+            excuses[node] = self.exemptions.of_nodes(used, self.exemptions.of_loads)
+        required = [each for each in nodes if not excuses[each]]
+        for node, excuse in excuses.items():
+            if excuse is not None:
+                self._excuse(workload, excuse, node.display_name if required else cluster)
+        if not required:
+            return None
+        requests = requests_by_operation(self.oplog.history, workload)
+        if len(required) < len(nodes):
+            own = {n: [o for o in e if _is_at(o.node, required)] for n, e in requests.items()}
+            requests = {name: each for name, each in own.items() if each}
+        return LoadEnding(workload, self.exemptions.healings.of(cluster), required, requests)
+
+    def _suspects(self, ending: LoadEnding) -> Iterator[Suspect]:
+        operations = list(ending.operations())
+        proven = [each for each in operations if each.has_worked]
+        if not proven:
+            return  # Another remark says that no request of the load succeeded.
+        works = any(not each.ends_badly for each in proven)
+        found = [
+            each
+            for whole in operations
+            for each in (whole, *ending.by_node(whole))
+            if each.ends_badly and not self._is_excused(each, ending, others_work=works)
+        ]
+        yield from found
+        if not found and self._is_unseen(ending):
+            yield from islice(self._samples(proven, ending), 1)
+        keys = damaged_keys(self.oplog.history, ending)
+        if keys and not self._is_excused(keys[0], ending, others_work=works):
+            yield from keys
+
+    def _samples(self, proven: Sequence[Suspect], ending: LoadEnding) -> Iterator[Suspect]:
+        for each in proven:
+            if not (each.ends_badly or self._is_excused(each, ending, others_work=False)):
+                tolerance = each.tolerance if each.tolerance.errors else Tolerance(FEWEST)
+                yield Suspect(each.workload, each.operation, ending.nodes, each.requests, tolerance)
+
+    def _is_unseen(self, ending: LoadEnding) -> bool:
+        """Return whether the run ended before the workload's nodes could show that they serve."""
+        healed, cluster = ending.healing.healed_at, ending.workload.on.name
+        served = (
+            o
+            for operations in (self.oplog.history.operations, *self.oplog.calls.values())
+            for o in reversed(operations)
+            if o.invoked >= healed and o.served
+            if o.cluster == cluster and _is_at(o.node, ending.nodes)
+        )
+        return ending.healing.is_direct and len(list(islice(served, FEWEST))) < FEWEST
+
+    def _is_excused(self, suspect: Suspect, ending: LoadEnding, *, others_work: bool) -> bool:
+        if excuse := self._excuse_of(suspect, ending, others_work=others_work):
+            subject = messages.subject_of(suspect.workload.on.name, [suspect.operation])
+            self._excuse(suspect.workload, excuse, subject)
+        return excuse is not None
+
+    def _excuse_of(
+        self, suspect: Suspect, ending: LoadEnding, *, others_work: bool
+    ) -> Excuse | None:
+        client, name = suspect.workload.client, suspect.operation
+        if not (suspect.is_of_key or suspect.has_worked):
+            return Excuse(table.NEVER_WORKED)
+        if claim := self.exemptions.of_measures(suspect.workload, name):
+            return claim
+        if deposed := self._deposed(ending):
+            return Excuse(table.FOLLOWER, node=deposed.display_name)
+        if not others_work or only_looks(client, name):
+            return None
+        if depends_on_state(client, name) and (
+            not self.exemptions.is_tagged or may_block(client, name)
+        ):
+            return Excuse(table.DEPENDS_ON_STATE)
+        return self.exemptions.of_changes(suspect.nodes)
+
+    def _deposed(self, ending: LoadEnding) -> ClusterNode | None:
+        """Return a node that a workload has chosen, and whose role a failover has changed."""
+        nodes, since = ending.nodes, ending.healing.first_fault
+        if ending.workload.nodes is None or any(each.last_role == "leader" for each in nodes):
+            return None
+        followers = (each for each in nodes if "leader" in each.service.roles)
+        return next((e for e in followers if e.changes.get("role", 0.0) >= since), None)
+
+    def _excuse(self, workload: Workload, excuse: Excuse, subject: str) -> None:
+        if excuse.exemption in (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP):
+            self.recorder.notes.outages[workload.name] = excuse.remark(subject)
+        if not self.recorder.has_failed:
+            self.exemptions.announce(excuse, subject)
+
+    # --- the verdict ---
+
+    def _verdict(self, ending: LoadEnding, outages: Sequence[Outage]) -> Verdict | None:
+        workload, healed = ending.workload, ending.healing.healed_at
+        for outage in sorted(outages, key=lambda each: each.answer is not Answer.ERROR):
+            # A node can exit while it is probed.
+            excuse = self.exemptions.of_nodes([outage.node], self.exemptions.of_loads)
+            excuse = excuse or self.exemptions.of_reply(outage.node, outage.reply)
+            if excuse or outage.may_lack_session:
+                subject = messages.subject_of(workload.on.name, [outage.suspect.operation])
+                self._excuse(workload, excuse or Excuse(table.NO_SESSION), subject)
+                continue
+            seconds = self.probes.retries.now() - healed
+            measured = messages.still_failing(outage, seconds, healed)
+            return self._of_outage(measured, has_errors=outage.answer is Answer.ERROR)
+        return None
+
+    def _before_restarts(self, ending: LoadEnding) -> Verdict | None:
+        """Judge the outages that a later restart has ended. Such a restart is no recovery."""
+        retries, workload, excuses = self.probes.retries, ending.workload, []
+        for suspect in ending.operations():
+            if not suspect.has_worked or self._excuse_of(suspect, ending, others_work=True):
+                continue
+            for outage in unfinished_outages(suspect, ending.healing):
+                patience = Patience(retries.overload, outage.healed_at, retries.default.seconds)
+                excuse = caused_by(table.RESTARTED, outage.restart)
+                if patience.is_over(outage.last.invoked):
+                    measured = (
+                        f"{outage.last.invoked - outage.healed_at:.0f} s after a fault, "
+                        f"`{suspect.operation}` still ended with {outage.last.error}; it worked "
+                        f"again only after {excuse.line} had restarted {excuse.node}"
+                    )
+                    return self._of_outage(measured, has_errors=outage.has_errors)
+                excuses.append(excuse)
+        for excuse in excuses[:1]:
+            self._excuse(workload, excuse, f"{workload.on.name} from an earlier fault")
+        return None
+
+    def _of_outage(self, measured: str, *, has_errors: bool) -> Verdict:
+        if self.exemptions.is_tagged:
+            return messages.tagged_outage(measured, self.exemptions.healings.topology.nodes())
+        return (messages.lasting_error if has_errors else messages.lasting_silence)(measured)
+
+
+def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:
+    """Return whether a request to a cluster went to some of its nodes. A balancer has no name."""
+    return not name or any(each.name == name for each in nodes)
+
+
+def record_outage(recorder: Recorder, workload: Workload, verdict: Verdict) -> None:
+    verdict.data[WORKLOAD] = workload.name
+    recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)

@@ -1,0 +1,186 @@
+"""Extension of the loads of a scenario with the tag `serves-again`, which hunts write.
+
+A workload runs on in short bursts until each of its operations works. Unlike probes, the bursts
+are in the history, so the checks that follow them in a hunt know what they have written.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from planc_runtime.engine.calls.source_reader import SourceReader
+from planc_runtime.engine.overload.patience import recovery_bound
+from planc_runtime.engine.recovery import messages
+from planc_runtime.engine.recovery.answers import may_block
+from planc_runtime.engine.recovery.exemptions import Exemptions
+from planc_runtime.engine.recovery.healing import Healing
+from planc_runtime.engine.recovery.readiness import WaitReady, wait_for_nodes
+from planc_runtime.engine.recovery.retries import Retries, Schedule
+from planc_runtime.engine.recovery.suspects import LoadEnding, is_served, requests_by_operation
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import count_requests
+from planc_runtime.history.verdict import Concern
+from planc_runtime.plan.entities import Workload
+from planc_vocabulary.additions import Added
+from planc_vocabulary.recovery_exemptions import Checked
+
+_SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
+
+
+@dataclass(frozen=True, slots=True)
+class Demand:
+    """Which operations must work again."""
+
+    only_proven: bool = True
+    """False to include those that have never worked."""
+    judges_ending: bool = False
+    """True if no probes follow, so that errors after a success count here."""
+    ignored: Collection[str] = ()
+    """The names of the workloads that must not be repeated."""
+
+
+@dataclass(frozen=True, slots=True)
+class LoadExtension:
+    config: ScenarioConfig
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    exemptions: Exemptions
+    retries: Retries
+    wait_ready: WaitReady
+    blocks: BlockRunner
+    sources: SourceReader
+
+    @property
+    def is_all_working(self) -> bool:
+        """Whether every operation and query of the run has worked at some time."""
+        broken = self._broken(Demand(only_proven=False), since=-math.inf)
+        return not (broken or self.sources.failing)
+
+    async def check(self, demand: Demand) -> None:
+        """Repeat the requests that do not work since the faults, and record if one stays so."""
+        healings, now = self.exemptions.healings, self.retries.now
+        if not (self.exemptions.is_tagged and healings.applied) or self.recorder.has_failed:
+            return
+        broken = self._broken(demand)
+        if not (broken or self._failing_queries(demand)):
+            return
+        heals = (self._healed_at(healings.of(each.on.name)) for each, _ in broken)
+        healed, began = max(heals, default=self._healed_at(Healing(healings.applied, True))), now()
+        await wait_for_nodes(healings.topology, self.wait_ready)
+        bound = recovery_bound(len(healings.topology.nodes()))
+        schedule = Schedule(max(_SHORTEST, bound - (began - healed)), _PAUSE, _PAUSE)
+        if error := await self.retries.lasting(partial(self._try_again, demand), schedule):
+            measured = f"{now() - healed:.0f} s after the last fault, {error}"
+            verdict = messages.tagged_outage(measured, healings.topology.nodes())
+            self.recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)
+
+    def seconds_taken(self, waited_until: float) -> float:
+        """Return the time from the last heal until requests stopped failing and the checks held."""
+        healed = self._healed_at(Healing(self.exemptions.healings.applied, True))
+        loads = {each.name: each for each in self.phases.workloads}
+        later = [o for o in self.oplog.history if o.workload in loads and o.invoked >= healed]
+        errors = (o.invoked for o in later if not is_served(loads[o.workload], o))
+        if (last_error := max(errors, default=None)) is None:
+            return max(0.0, waited_until - healed)
+        served = (o.completed for o in later if o.invoked > last_error and o.completed)
+        return max(min(served, default=last_error), waited_until) - healed
+
+    def _healed_at(self, healing: Healing) -> float:
+        """A fault that stays active between the trials of a hunt counts from its start."""
+        return healing.last_fault if healing.healed_at == math.inf else healing.healed_at
+
+    async def _try_again(self, demand: Demand) -> str:
+        """Repeat each broken request. Return how one of them still fails, or ""."""
+        earlier = len(self.oplog.history)
+        for workload in dict.fromkeys(each for each, _ in self._broken(demand)):
+            seconds = _BURST if workload.operations is None else None
+            # A workload whose values have run out cannot be repeated.
+            with contextlib.suppress(StepFailed, Inconclusive):
+                async with self.blocks.block([workload], seconds, None):
+                    pass
+        probes = self.oplog.history.operations[earlier:]
+        self.config.added[Added.RECOVERY_PROBE] += count_requests(probes)
+        for query in self._failing_queries(demand):
+            await self.sources.read(self.sources.failing[query].step)
+        # A rare operation of a mix may not have been sent again.
+        errors = [
+            f"`{last.f}` still ends with {last.error or last.outcome.value}"
+            for workload, last in self._broken(demand)
+            if last.invoked >= self._healed_at(self.exemptions.healings.of(workload.on.name))
+        ]
+        errors += [self.sources.failing[each].reason for each in self._failing_queries(demand)]
+        return "" if self.recorder.has_failed else next(iter(errors), "")
+
+    def _broken(
+        self, demand: Demand, since: float | None = None
+    ) -> list[tuple[Workload, Operation]]:
+        """Return the last attempt of each operation that does not work since the heal or a time."""
+        loads = {each.name: each for each in self._required(demand)}
+        healings = {e.on.name: self.exemptions.healings.of(e.on.name) for e in loads.values()}
+        heals = {c: self._healed_at(e) if since is None else since for c, e in healings.items()}
+        proofs = {cluster: each.last_fault for cluster, each in healings.items()}
+        last: dict[object, tuple[Workload, Operation]] = {}
+        before, after = set[object](), set[object]()
+        for each in self.oplog.history:
+            workload = loads.get(each.workload)
+            if workload is None or each.f not in workload.client.operations:
+                continue
+            if may_block(workload.client, each.f):
+                continue
+            cluster = workload.on.name
+            last[key := (cluster, workload.client, each.f)] = workload, each
+            if each.completed is not None and is_served(workload, each):
+                before.update([key] if each.invoked < proofs[cluster] else ())
+                after.update([key] if each.invoked >= heals[cluster] else ())
+        return [
+            attempt
+            for key, attempt in last.items()
+            if key in before or not demand.only_proven
+            if key not in after or (demand.judges_ending and self._has_relapsed(*attempt))
+        ]
+
+    def _has_relapsed(self, workload: Workload, last: Operation) -> bool:
+        if is_served(workload, last):
+            return False
+        requests = requests_by_operation(self.oplog.history, workload)
+        ending = LoadEnding(workload, self.exemptions.healings.of(workload.on.name), [], requests)
+        return any(each.operation == last.f and each.ends_badly for each in ending.operations())
+
+    def _required(self, demand: Demand) -> Sequence[Workload]:
+        wanted = (e for e in dict.fromkeys(self.phases.workloads) if e.name not in demand.ignored)
+        return [e for e in wanted if self._reaches_server(e) and not self._is_excused(e.on.name)]
+
+    def _reaches_server(self, workload: Workload) -> bool:
+        """A follower may refuse every request, so only probes, which try each node, can judge."""
+        nodes = self.exemptions.healings.topology.nodes_of(workload.on.name)
+        has_leader = len(nodes) > 1 and any("leader" in each.service.roles for each in nodes)
+        return not has_leader or (workload.client.route == "leader" and workload.nodes is None)
+
+    def _is_excused(self, cluster: str) -> bool:
+        nodes = self.exemptions.healings.topology.nodes_of(cluster)
+        if excuse := self.exemptions.of_nodes(nodes, Checked.TAGGED_LOAD):
+            self.exemptions.announce(excuse, cluster)
+        return excuse is not None
+
+    def _failing_queries(self, demand: Demand) -> list[str]:
+        return [
+            query
+            for query, failing in self.sources.failing.items()
+            if query in self.sources.answered or not demand.only_proven
+            if not any(
+                map(
+                    self._is_excused, failing.clusters or self.exemptions.healings.topology.clusters
+                )
+            )
+        ]

@@ -1,0 +1,71 @@
+"""The wording of a service's failure to recover."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.engine.nodes.log_tail import excerpt
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.recovery.answers import Answer
+from planc_runtime.engine.recovery.probes import Outage
+from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
+from planc_runtime.engine.verdicts.rejected_load import describe_errors
+from planc_runtime.history.verdict import Result, Verdict
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.result_kinds import ResultKind
+
+TEXT = "every request works again"
+"""Saved findings are recognized by this text."""
+_WANTED = "requests that worked before the faults work again after them"
+_IF_INTENDED = "if the outage is intended, write `expect availability after heal == 0%`"
+_IF_SLOW = (
+    f"a backlog or a slow start can cause silence; add `tags {SERVES_AGAIN}` to make it a failure"
+)
+
+
+def still_failing(outage: Outage, seconds: float, healed: float) -> str:
+    suspect = outage.suspect
+    request = f"`{suspect.operation}` on {outage.node.display_name}"
+    probed = f"{seconds:.0f} s after the last fault, {request} still {outage.ending}"
+    return "; ".join([probed, *errors_after(suspect, healed)])
+
+
+def errors_after(suspect: Suspect, healed: float) -> list[str]:
+    """Describe the requests after the heal in one line, or in none if none got an error."""
+    since = [each for each in suspect.requests if each.invoked >= healed]
+    if Answer.ERROR not in answers_to(suspect.workload, since):
+        return []
+    requests = plural(len(since), f"`{suspect.operation}` request")
+    key = f" for {value_text(since[-1].key)}" if suspect.is_of_key else ""
+    nodes = ", ".join(sorted(each.display_name for each in suspect.nodes))
+    errors = describe_errors([each for each in since if not is_served(suspect.workload, each)])
+    return [f"of {requests}{key} to {nodes} after the heal, {errors}"]
+
+
+def lasting_error(measured: str) -> Verdict:
+    return Verdict(Result.FAILED, measured, _WANTED, [_IF_INTENDED], kind=ResultKind.NOT_SERVING)
+
+
+def lasting_silence(measured: str) -> Verdict:
+    return Verdict(Result.INCONCLUSIVE, measured, _WANTED, [_IF_SLOW], kind=ResultKind.NOT_SERVING)
+
+
+def tagged_outage(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
+    """A hunt keeps no log beside a finding, so the verdict quotes their ends."""
+    logs = ((node.display_name, excerpt(node.save_log())) for node in nodes)
+    evidence = [f"the log of {name} ends with: {lines[-1]}" for name, lines in logs if lines]
+    wanted = f"each request works after the faults, because of the tag `{SERVES_AGAIN}`"
+    return Verdict(Result.FAILED, measured, wanted, evidence, kind=ResultKind.NOT_SERVING)
+
+
+def stuck(outage: Outage, seconds: float) -> Verdict:
+    request = f"a single `{outage.suspect.operation}` on {outage.node.display_name}"
+    measured = f"{seconds:.0f} s after the load, {request} still {outage.ending}"
+    wanted = "the service works again after requests have overlapped"
+    return Verdict(Result.FAILED, measured, wanted, kind=ResultKind.NOT_SERVING)
+
+
+def subject_of(cluster: str, operations: Sequence[str] = ()) -> str:
+    names = " and ".join(f"`{each}`" for each in operations)
+    return f"{names} on {cluster}" if names else cluster

@@ -1,0 +1,143 @@
+"""Probing of suspects until each has shown a recovery, or the time is up."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.engine.clients.sent_operations import is_unauthorized
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block
+from planc_runtime.engine.recovery.retries import Retries, Schedule
+from planc_runtime.engine.recovery.sender import Sender
+from planc_runtime.engine.recovery.suspects import Suspect
+from planc_runtime.engine.recovery.tolerance import FEWEST
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES
+from planc_vocabulary.additions import Added
+
+_GAP, _SIMULATED_GAP = 0.1, 0.5
+"""Seconds between the probes of a suspect, so that one good moment does not hold them all."""
+
+
+@dataclass(frozen=True, slots=True)
+class Outage:
+    """The last probe of a suspect that got no service."""
+
+    suspect: Suspect
+    node: ClusterNode
+    reply: Reply
+    answer: Answer
+
+    @property
+    def is_throttled(self) -> bool:
+        return self.reply.fields.get("status") in THROTTLED_STATUSES
+
+    @property
+    def may_lack_session(self) -> bool:
+        """Whether the load's clients have cookies that no login of the plan gives a new client."""
+        client = self.suspect.workload.client
+        return is_unauthorized(self.reply) and client.cookies and client.token is None
+
+    @property
+    def ending(self) -> str:
+        return f"ends with {self.reply.error or self.reply.outcome.value}"
+
+
+@dataclass(slots=True)
+class _Series:
+    """The probes of one suspect in one attempt."""
+
+    suspect: Suspect
+    served: int = 0
+    missed: list[Outage] = field(default_factory=list)
+
+    @property
+    def sent(self) -> int:
+        return self.served + len(self.missed)
+
+    @property
+    def outage(self) -> Outage | None:
+        """A limiter that lets some probes through shows a service that works."""
+        errors = [each for each in self.missed if not each.is_throttled]
+        if len(errors) <= self.suspect.tolerance.errors and self.served:
+            return None
+        return max(
+            errors or self.missed, key=lambda each: each.answer is Answer.ERROR, default=None
+        )
+
+    def is_complete(self, *, is_late: bool) -> bool:
+        tolerance = self.suspect.tolerance
+        if len(self.missed) > tolerance.errors and self.outage:
+            return True
+        return self.sent >= tolerance.requests or (is_late and self.served >= FEWEST)
+
+
+@dataclass(frozen=True, slots=True)
+class Probes:
+    sender: Sender
+    retries: Retries
+    counted_as: Added = Added.RECOVERY_PROBE
+
+    async def outages(
+        self,
+        suspects: Sequence[Suspect],
+        schedule: Schedule,
+        counts: Callable[[Outage], bool] = lambda _: True,
+    ) -> list[Outage]:
+        """Return the last outage of each suspect that has not recovered in time.
+
+        An outage for which `counts` is false ends the probes of its suspect.
+        """
+        open_ = {each: self.sender.arguments(each) for each in suspects if each.nodes}
+
+        async def attempt() -> list[Outage]:
+            try:
+                return await self._probe(open_, counts)
+            finally:
+                await self.sender.close()
+
+        return await self.retries.lasting(attempt, schedule)
+
+    async def _probe(
+        self, open_: dict[Suspect, Iterator[Sequence[Any]]], counts: Callable[[Outage], bool]
+    ) -> list[Outage]:
+        """Probe the suspects in turn, and remove those that have recovered."""
+        gap = _SIMULATED_GAP if self.retries.is_simulated else _GAP
+        began, found = self.retries.now(), list[Outage]()
+        running = [_Series(each) for each in open_]
+        while running:
+            unfinished = []
+            for series in running:
+                suspect = series.suspect
+                # One unreadable key decides this attempt, and there may be thousands.
+                if suspect.is_of_key and any(e.suspect.workload is suspect.workload for e in found):
+                    continue
+                await self._add_probe(series, next(open_[suspect]))
+                is_late = self.retries.now() - began > gap * suspect.tolerance.requests
+                if not series.is_complete(is_late=is_late):
+                    unfinished.append(series)
+                elif (outage := series.outage) and counts(outage):
+                    found.append(outage)
+                else:
+                    del open_[suspect]
+            if running := unfinished:
+                await asyncio.sleep(gap)
+        return found
+
+    async def _add_probe(self, series: _Series, args: Sequence[Any]) -> None:
+        suspect, missed = series.suspect, []
+        workload, name = suspect.workload, suspect.operation
+        for node in suspect.nodes:
+            reply = await self.sender.send(workload, node, name, args, self.counted_as)
+            answer = answer_of(workload.client, name, reply.reply_class)
+            is_waiting = reply.is_turned_away and may_block(workload.client, name)
+            if answer is Answer.SERVED or (answer is Answer.SILENCE and is_waiting):
+                series.served += 1
+                # The others may each cost a timeout.
+                suspect.nodes = [node, *(each for each in suspect.nodes if each is not node)]
+                return
+            missed.append(Outage(suspect, node, reply, answer))
+        series.missed.append(max(missed, key=lambda each: each.answer is Answer.ERROR))

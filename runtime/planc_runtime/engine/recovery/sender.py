@@ -1,0 +1,93 @@
+"""Sender of the requests by which planc settles a suspicion after the last expectation.
+
+They are in no history, so they change neither a measure nor the history of a pinned seed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import cycle
+from typing import Any
+
+from planc_runtime.clients.connect import connect
+from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.loads.runner import LoadRunner
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.recovery.answers import only_looks
+from planc_runtime.engine.recovery.healing import has_exited
+from planc_runtime.engine.recovery.suspects import Suspect, is_served
+from planc_runtime.engine.recovery.tolerance import MOST
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.plan.entities import Workload
+from planc_vocabulary.additions import Added
+
+
+@dataclass(frozen=True, slots=True)
+class Sender:
+    config: ScenarioConfig
+    topology: Topology
+    phases: RunPhases
+    client_factory: ClientFactory
+    loads: LoadRunner
+    _open: dict[tuple[str, ClusterNode], Connection] = field(default_factory=dict)
+    """Requests share a connection, because a service may limit logins."""
+
+    def nodes(self, workload: Workload) -> list[ClusterNode]:
+        """Return the nodes that a workload's clients could choose from, and that have started."""
+        cluster = self.topology.nodes_of(workload.on.name)
+        loads = (load for block in self.phases.blocks for load in block.loads)
+        names = {name for load in loads if load.name == workload.name for name in load.nodes}
+        # The clients of a balancer know no node by its name.
+        own = [each for each in cluster if each.name in names] or (
+            served_by(workload.client, cluster) or cluster
+        )
+        return [each for each in own if each.starts]
+
+    def running_nodes(self, workload: Workload) -> list[ClusterNode]:
+        return [each for each in self.nodes(workload) if not has_exited(each)]
+
+    def spec(self, workload: Workload) -> ClientSpec:
+        return self.client_factory.client_spec(workload.client, workload.timeout)
+
+    def arguments(self, suspect: Suspect) -> Iterator[Sequence[Any]]:
+        """Return an endless supply of arguments for the probes of a suspect."""
+        workload, requests = suspect.workload, suspect.requests
+        # A service may answer a duplicate with an error, so a change is not repeated.
+        if not (suspect.is_of_key or only_looks(workload.client, suspect.operation)):
+            new = self.loads.new_arguments(workload, suspect.operation, len(requests))
+            if new is not None:
+                return new
+        # If errors were usual before the faults, the arguments may be their cause.
+        if suspect.tolerance.errors:
+            requests = [each for each in requests if is_served(workload, each)] or requests
+        return cycle([each.args for each in reversed(requests[-MOST:])])
+
+    async def send(
+        self,
+        workload: Workload,
+        node: ClusterNode,
+        operation: str,
+        args: Sequence[Any],
+        counted_as: Added = Added.RECOVERY_PROBE,
+    ) -> Reply:
+        """Send one operation to a node, as a new client of a workload."""
+        if (workload.name, node) not in self._open:
+            endpoints = self.client_factory.endpoints(workload.client, [node], listed=True)
+            rng, spec = self.config.rng("follow-up"), self.spec(workload)
+            self._open[workload.name, node] = connect(
+                spec, endpoints, clock=self.phases.now, rng=rng
+            )
+        self.config.added[counted_as] += max(
+            1, len(workload.client.operations_within(operation)) - 1
+        )
+        return await self._open[workload.name, node].invoke(operation, args)
+
+    async def close(self) -> None:
+        """Close all connections. The next request begins without their state."""
+        while self._open:
+            await self._open.popitem()[1].close()

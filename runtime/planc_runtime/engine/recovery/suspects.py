@@ -1,0 +1,132 @@
+"""Search of a workload's history for the requests whose ending does not show a recovery.
+
+The history only raises the suspicion. Further requests tell a slow recovery from none.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block, only_looks
+from planc_runtime.engine.recovery.healing import Healing
+from planc_runtime.engine.recovery.tolerance import BASELINE, Tolerance, tolerance_after
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.plan.entities import Workload
+
+_LAST_MOMENT = 1.0
+"""Seconds at the end of a load that count as after the heal, even if a fault lasts until then."""
+
+
+@dataclass(eq=False, slots=True)
+class Suspect:
+    """The requests of one operation that must work again."""
+
+    workload: Workload
+    operation: str
+    nodes: Sequence[ClusterNode]
+    """It is enough that one of them serves."""
+    requests: Sequence[Operation]
+    tolerance: Tolerance
+    is_of_key: bool = False
+    """True if all its requests read the same key."""
+    answers: list[Answer] = field(init=False)
+    """Those of its last requests."""
+
+    def __post_init__(self) -> None:
+        self.answers = answers_to(self.workload, self.requests[-self.tolerance.requests :])
+
+    @property
+    def ends_badly(self) -> bool:
+        return self.tolerance.is_exceeded(self.answers)
+
+    @property
+    def has_worked(self) -> bool:
+        return any(is_served(self.workload, each) for each in self.requests)
+
+
+def is_served(workload: Workload, request: Operation) -> bool:
+    return answer_of(workload.client, request.f, request.reply_class) is Answer.SERVED
+
+
+def answers_to(workload: Workload, requests: Sequence[Operation]) -> list[Answer]:
+    return [answer_of(workload.client, each.f, each.reply_class) for each in requests]
+
+
+def requests_by_operation(history: History, workload: Workload) -> dict[str, list[Operation]]:
+    """Return the requests that a workload has chosen to send. A flow counts as one."""
+    found, declared = defaultdict(list), workload.client.operations
+    for each in history:
+        if each.workload == workload.name and each.f in declared and kind_of(each) != REQUEST:
+            found[each.f].append(each)
+    return found
+
+
+@dataclass(slots=True)
+class LoadEnding:
+    """A workload's requests, divided into the parts that must each work again."""
+
+    workload: Workload
+    healing: Healing
+    nodes: Sequence[ClusterNode]
+    by_operation: dict[str, list[Operation]]
+    recent: float = field(init=False)
+    """The time from which requests show how the run ends."""
+    _baseline: list[Answer] = field(init=False)
+
+    def __post_init__(self) -> None:
+        sent = self.by_operation.values()
+        load_end = max((each[-1].invoked for each in sent), default=0.0)
+        self.recent = min(self.healing.healed_at, load_end - _LAST_MOMENT)
+        parts = [
+            self._answers_before(requests)
+            for name, requests in self.by_operation.items()
+            if not may_block(self.workload.client, name)
+        ]
+        self._baseline = [each for part in parts if Answer.SERVED in part for each in part]
+
+    def operations(self) -> Iterator[Suspect]:
+        """Yield the requests of each operation, reads first."""
+        client = self.workload.client
+        for name in sorted(self.by_operation, key=lambda name: not only_looks(client, name)):
+            requests = self.by_operation[name]
+            whole = Suspect(self.workload, name, self.nodes, requests, self._tolerance(requests))
+            yield replace(whole, nodes=self._kept_to(whole))
+
+    def by_node(self, whole: Suspect) -> Iterator[Suspect]:
+        """Yield the requests to each node that must serve an operation by itself.
+
+        A former primary may refuse it, but not a node that served it beside all others.
+        """
+        before = self._before(whole.requests)
+        serving = {each.node for each in before if is_served(self.workload, each)}
+        if len(serving) < 2 or any(each.node and each.node not in serving for each in before):
+            return
+        for node in self.nodes:
+            if node.name in serving and not node.service.roles:
+                sent = [each for each in whole.requests if node.received(each)]
+                if sent and sent[-1].invoked >= self.recent:
+                    tolerance = self._tolerance(sent)
+                    yield Suspect(self.workload, whole.operation, [node], sent, tolerance)
+
+    def _kept_to(self, whole: Suspect) -> Sequence[ClusterNode]:
+        """Another node is no help to clients that stay with a broken one, unless it has a role."""
+        last = whole.requests[-whole.tolerance.requests :]
+        has_stayed = len(last) == whole.tolerance.requests and last[0].invoked >= self.recent
+        if not has_stayed or any(each.service.roles for each in self.nodes):
+            return self.nodes
+        return [node for node in self.nodes if any(map(node.received, last))] or self.nodes
+
+    def _tolerance(self, requests: Sequence[Operation]) -> Tolerance:
+        return tolerance_after(self._answers_before(requests), self._baseline)
+
+    def _answers_before(self, requests: Sequence[Operation]) -> list[Answer]:
+        return answers_to(self.workload, self._before(requests)[-BASELINE:])
+
+    def _before(self, requests: Sequence[Operation]) -> list[Operation]:
+        first = self.healing.first_fault
+        return [each for each in requests if each.completed is not None and each.completed < first]
