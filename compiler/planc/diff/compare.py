@@ -2,7 +2,8 @@
 the list of changes.
 
 match entities -> compare headers, scenarios and declarations -> attribute changes to `let`
-               -> find the affected scenarios -> apply `allow weaker` -> sort
+               -> find the affected scenarios -> find new exemptions from recovery
+               -> apply `allow weaker` -> sort
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from planc.diff.config_comparison import compare as compare_settings
 from planc.diff.declaration_comparison import compare as compare_declarations
 from planc.diff.declaration_usage import DeclarationUsage
 from planc.diff.entity_matching import LocatedScenario, identify
+from planc.diff.recovery.comparison import with_new_exemptions
 from planc.diff.removal_allowlist import Removals
 from planc.diff.revision_snapshot import Revision, Snapshot
 from planc.diff.scenario_comparison import compare_scenario as compare_scenarios
@@ -122,6 +124,9 @@ class _Comparator:
         self.found += referenced_code_comparison.compare(
             self.old, self.new, self.reaches[1], self.matches.files
         )
+        for before, after in self.matches.scenario_pairs:
+            if before and after:
+                self.found = with_new_exemptions(self.found, (self.old, self.new), before, after)
         allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
         found = [self.allowed(each, allows, removals) for each in self.found]

@@ -19,6 +19,7 @@ from planc.diff.change import (
 )
 from planc.diff.change_collector import Differ, Scope
 from planc.vocabulary import BACKENDS, SEVERITIES
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
@@ -92,11 +93,12 @@ def compare_tags(
     new: tuple[str, ...],
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
-    """Compare tags. Some add a scenario to the runs that guard a merge, and some remove it."""
-    for lost, known in ((STRONGER, OUT_OF_CI), (WEAKER, INTO_CI), (NEUTRAL, None)):
+    """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
+    demanding = INTO_CI | {SERVES_AGAIN}
+    for lost, known in ((STRONGER, OUT_OF_CI), (WEAKER, demanding), (NEUTRAL, None)):
         before, after = (
             {each for each in side
-             if (each in known if known is not None else each not in OUT_OF_CI | INTO_CI)}
+             if (each in known if known is not None else each not in OUT_OF_CI | demanding)}
             for side in (old, new)
         )  # fmt: skip
         report_names(differ, "tags", "the tags", before - after, after - before, items, lost)

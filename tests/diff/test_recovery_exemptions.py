@@ -1,0 +1,223 @@
+"""Tests that `planc diff` never calls an edit stronger if it switches the recovery check off."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc.diff import Verdict, compare
+from planc.diff.change import Change
+from planc.diff.recovery.comparison import caveat_of
+from planc.diff.recovery.exemption_rules import DECIDED_BY_THE_SERVICE, RULES
+from planc.pipeline.diff_snapshots import snapshots
+from planc_vocabulary import recovery_exemptions as table
+
+PLAN = """plan "p" {
+  tags shop
+}
+let outage = 1s
+service app {
+  python "app:main"
+  ports  http 8000
+  status GET "/status"
+  role   leader when status.role == "leader"
+}
+client kv over http on port http {
+  read(k)     GET "/{k}" returns json.value
+  write(k, v) PUT "/{k}" json { value: v }
+}
+cluster store { nodes 3 of app }
+workload load on store {
+  client kv
+  operations 1000
+}
+workload tests on store { command "pytest" }
+fault down(time) { crash store.n1 for time * 2 }
+scenario "s" {
+  BODY
+  expect n3.running
+}
+"""
+READ = 'call kv.read("a")'
+HTTP = 'http GET "{url(n1, http)}/a"'
+FLIP = 'flip bits in "*" of'
+
+
+def run(*statements: str) -> str:
+    return "run load for 10s {\n" + "\n".join(statements) + "\n}\n"
+
+
+CRASH = "at 2s crash n1 for 1s"
+CRASHED = run(CRASH)
+TAG = "tags serves-again\n"
+TABLE = "cases\n| d |\n| 1s |\n| 9s |\n"
+
+Edit = tuple[str, str, str]
+"""The body of the scenario, a text in the plan, and its replacement."""
+
+
+def beside(statement: str, body: str = CRASHED) -> Edit:
+    return body, CRASH, f"{CRASH}\n{statement}"
+
+
+def after(statement: str, body: str = CRASHED) -> Edit:
+    return body, "  expect n3", f"{statement}\n  expect n3"
+
+
+EXEMPTING: dict[table.Exemption, list[Edit]] = {
+    table.LEFT_DOWN: [
+        (CRASHED, "n1 for 1s", "n1"),
+        (CRASHED, "n1 for 1s", "n1 for 8s"),
+        (CRASHED, "n1 for 1s", "n1 for 1s..9s"),
+        (CRASHED + run(), "n1 for 1s", "n1 for good"),
+        (run("at 2s crash n1", "at 3s start n1"), "at 3s start n1", ""),
+        (run("at 3s heal", "at 2s stop all of store"), "at 3s heal", ""),
+        (run("at 2s crash n1 for outage"), "= 1s", "= 20s"),
+        (run("at 2s down(1s)"), "down(1s)", "down(4s)"),
+        (run("at 2s down(1s)"), "time * 2", "time * 9"),
+        (run("repeat every 4s { crash n1 for 1s }"), "n1 for 1s", "n1 for 3s"),
+        (run("at 2s crash n1, n2", "at 3s start n1"), "at 3s start n1", ""),
+        (TABLE + run("at 2s crash n1 for d", "at 3s heal"), "at 3s heal", ""),
+        (CRASHED.replace(" for 10s", ""), "n1 for 1s", "n1 for 5s"),
+        after("crash n1"),
+    ],
+    table.NEVER_HEALED: [
+        (run("at 2s isolate n1 for 1s"), "n1 for 1s", "n1"),
+        (run("at 2s isolate n1 for 1s") + "pause n2 for 1s", "n1 for 1s", "n1"),
+        (run("at 2s pause n1", "at 3s resume n1"), "at 3s resume n1", ""),
+    ],
+    table.DAMAGED_FILES: [
+        beside(f"at 1s {FLIP} n1"),
+        beside('at 1s truncate "*" of n1', TAG + CRASHED),
+        beside(f"at 1s {FLIP} n2", run(f"at 1s {FLIP} n1", CRASH)),
+        beside(f"at 1s {FLIP} any 1 of store", run(f"at 1s {FLIP} any 1 of store", CRASH)),
+        (run(f"at 1s {FLIP} n1"), "of n1", "of n1, n2"),
+    ],
+    table.SYNC_IN_DOUBT: [beside("at 5s fail fsync of n1 for 1s")],
+    table.EXHAUSTED: [
+        beside("at 5s fill disk of n1 for 1s"),
+        beside("at 1s fail fsync of n1 for 500ms"),
+    ],
+    table.EXPECTED_BY_STEP: [
+        after(f"expect {READ} has code == 500"),
+        after(f"expect {READ} has code >= 400"),
+        after(f"expect {READ} has code in [404, 502]"),
+        after(f"expect {READ} has code != 200"),
+        after(f'expect {READ} has outcome == "unknown"'),
+        after(f"expect {READ} fails"),
+        after(f"eventually within 1s {READ} times out"),
+        after(f"expect {HTTP} has status == 503"),
+        after(f"repeat 2 times {{ let r = {HTTP}\n expect r.status == 500 }}"),
+        after(f"expect {READ} has code == 500", f"{CRASHED}expect {READ} fails"),
+        beside(f"at 5s expect {READ} fails"),
+    ],
+    table.EXPECTED_BY_MEASURE: [
+        after("expect availability after heal == 0%"),
+        after("expect error rate > 50%"),
+        after("expect availability != 100%"),
+        (CRASHED + "expect availability < 90%", "< 90%", "< 30%"),
+    ],
+    table.RESTARTED: [
+        beside("at 5s restart n1"),
+        beside("at 5s crash n2 for 1s"),
+        after("restart n1", TAG + run("at 2s isolate n1 for 1s")),
+    ],
+    table.FAILS_WITHOUT_FAULT: [
+        ("run tests", "run tests", TAG + "run tests"),
+        ("run tests", "tags shop", "tags shop, serves-again"),
+    ],
+}
+ALREADY_REPORTED: list[tuple[table.Exemption, Edit]] = [
+    (table.LEFT_DOWN, (CRASHED, "at 2s", "at 9500ms")),
+    (table.LEFT_DOWN, (CRASHED, "for 10s", "for 3s")),
+    (table.LEFT_DOWN, (TABLE + run("at 2s crash n1 for d"), "| 1s |", "| 8s |")),
+    (table.EXITED, (CRASHED, "run load", "mortal\nrun load")),
+    (table.FOLLOWER, (CRASHED, "  operations", "  nodes n1\n  operations")),
+    (table.SYNC_IN_DOUBT, (run("at 1s fail fsync of n1 for 500ms", CRASH), CRASH, "")),
+    (table.EXPECTED_BY_STEP, (f"{CRASHED}expect {READ} fails\n{READ}\n", f"\n{READ}\n", "\n")),
+    (table.EXPECTED_BY_MEASURE, (CRASHED + "expect availability >= 50%", ">= 50%", "< 50%")),
+]
+STRENGTHENING: list[Edit] = [
+    (CRASHED, "n1 for 1s", "n1 for 7s"),
+    (CRASHED, "n1 for 1s", "n1, n2 for 1s"),
+    (CRASHED, "for 10s", "for 20s"),
+    (CRASHED, "run load", TAG + "run load"),
+    (TAG + CRASHED, "n1 for 1s", "n1"),
+    (CRASHED + run(), "n1 for 1s", "n1"),
+    (run("at 2s crash n1 for 9s"), "for 9s", "for 20s"),
+    (run("at 2s crash n1 for d").replace("run", TABLE + "run"), "| 9s |", "| 9s |\n| 20s |"),
+    ("run load for 10s", "for 10s", f"for 10s {{ at 1s {FLIP} n1\n at 2s crash n1 }}"),
+    ("crash n1 for 1s", "n1 for 1s", "n1"),
+    after("run load for 1s", "run tests { at 1s crash n1 for good }"),
+    beside("at 5s crash n1 for 1s"),
+    beside("at 1s isolate n2 for 500ms"),
+    beside("at 5s isolate n2"),
+    beside(f"at 1500ms {FLIP} n1", run(f"at 1s {FLIP} n1", CRASH)),
+    beside(f"at 2500ms expect {READ} fails"),
+    after(f"expect {READ} has value == 1"),
+    after(f"expect {READ} has code == 404"),
+    after(f"expect {READ} has code == 501"),
+    after(f"expect {READ} has code >= 400 and code < 500"),
+    after(f"expect {READ} has error == none"),
+    after(f"expect {READ} fails\nexpect {READ} has code == 200"),
+    after(f"expect {READ} has code == 500", TAG + CRASHED),
+    after(f"repeat 2 times {{ let r = {HTTP}\n expect r.status == 200 }}"),
+    after("expect availability == 100%"),
+    after("expect availability after heal >= 99%"),
+    after("expect availability during faults < 50%"),
+    after("expect error rate < 1%"),
+]
+
+
+def changes(folder: Path, edit: Edit) -> tuple[Change, ...]:
+    body, old, new = edit
+    plan = PLAN.replace("BODY", body)
+    assert plan.count(old) == 1
+    for name, text in (("old", plan), ("new", plan.replace(old, new))):
+        (folder / name).mkdir()
+        (folder / name / "p.plan").write_text(text)
+    comparison = compare(*snapshots(str(folder / "old"), str(folder / "new")))
+    assert not comparison.broken, [each.diagnostics[0].message for each in comparison.broken]
+    return comparison.changes
+
+
+def test_every_exemption_has_a_rule_or_is_decided_by_the_service() -> None:
+    assert RULES.keys() ^ DECIDED_BY_THE_SERVICE == set(table.EXEMPTIONS)
+
+
+@pytest.mark.parametrize(
+    ("exemption", "edit"), [(row, each) for row, edits in EXEMPTING.items() for each in edits]
+)
+def test_an_edit_that_adds_an_exemption_is_different(
+    exemption: table.Exemption, edit: Edit, tmp_path: Path
+) -> None:
+    [change] = changes(tmp_path, edit)
+
+    assert change.verdict is Verdict.DIFFERENT
+    assert caveat_of(exemption) in change.subject
+
+
+@pytest.mark.parametrize(("exemption", "edit"), ALREADY_REPORTED)
+def test_a_weakening_names_the_exemption_that_it_adds(
+    exemption: table.Exemption, edit: Edit, tmp_path: Path
+) -> None:
+    [change] = changes(tmp_path, edit)
+
+    assert change.verdict in (Verdict.WEAKER, Verdict.DIFFERENT)
+    assert caveat_of(exemption) in change.subject
+
+
+def test_removing_the_tag_is_weaker(tmp_path: Path) -> None:
+    assert [e.verdict for e in changes(tmp_path, (TAG + CRASHED, TAG, ""))] == [Verdict.WEAKER]
+
+
+@pytest.mark.parametrize("edit", STRENGTHENING)
+def test_an_edit_that_adds_no_exemption_stays_stronger(edit: Edit, tmp_path: Path) -> None:
+    assert {each.verdict for each in changes(tmp_path, edit)} == {Verdict.STRONGER}
+
+
+def test_only_the_responsible_change_gets_the_caveat(tmp_path: Path) -> None:
+    found = changes(tmp_path, beside(f"at 1s {FLIP} n1\nat 5s isolate n2 for 1s"))
+
+    assert [each.verdict for each in found] == [Verdict.DIFFERENT, Verdict.STRONGER]
