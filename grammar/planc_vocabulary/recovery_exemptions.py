@@ -95,7 +95,8 @@ EXITED = Exemption(
     _LOADS | {Checked.FLOW},
 )
 EXPECTED_BY_STEP = Exemption(
-    "The last `call` or `http` of its kind after the heal gets a server error or no answer.",
+    "After the heal, the last `call` or `http` of its kind gets a server error other than 501, "
+    "no answer, or the same refusal as the load.",
     "{line} expects an outage",
     Scope.CALLERS,
     _UNTAGGED,
@@ -107,7 +108,7 @@ EXPECTED_BY_MEASURE = Exemption(
     _UNTAGGED,
 )
 RESTARTED = Exemption(
-    "A later fault restarts a node while the errors last, and before the time is up.",
+    "A later fault restarts a node while the errors last. After 60 s of errors, that fails.",
     "it still failed when {line} restarted {node}",
     Scope.FAULT,
     _LOADS | {Checked.COMMAND},
@@ -115,12 +116,13 @@ RESTARTED = Exemption(
 )
 NEVER_WORKED = Exemption(
     "An operation never worked, or the declared load breaks it without a fault.",
-    "it does not work without a fault either",
+    "it never worked, or it also fails without a fault",
     Scope.OPERATION,
     _LOADS,
 )
 DEPENDS_ON_STATE = Exemption(
-    "An operation on a lock or a queue blocks, or is refused while another operation works.",
+    "A change that may be refused, such as `acquire`, `enqueue` or `cas`, fails while another "
+    "operation works. With the tag, only those that may block are exempt.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,

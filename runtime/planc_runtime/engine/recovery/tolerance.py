@@ -34,7 +34,7 @@ _WITHOUT_BASELINE = Tolerance(MOST, MOST - FEWEST)
 def tolerance_after(own: Sequence[Answer], of_load: Sequence[Answer]) -> Tolerance:
     """Return the tolerance for some requests, from their answers and all answers before the faults.
 
-    The whole load counts too, because occasional errors may have missed these requests by chance.
+    The whole load counts too, because occasional errors may happen to have missed these requests.
     """
     if not of_load:
         return _WITHOUT_BASELINE
