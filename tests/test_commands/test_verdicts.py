@@ -7,6 +7,7 @@ import sys
 import pytest
 from tests.support.running import ran
 
+from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.suites import runner
 from planc_runtime.linux.detection import network_mode
 
@@ -39,6 +40,7 @@ def run(project, command, body="run tests", settings="", **options):
         ("order", f"{LOAD}run tests", None, "passed", ""),
         ("trivial polite", LOAD, "stuck", "failed", "1 test skipped: polite"),
         ("order broken flaky", HUNT, None, "passed", "without a fault: broken, flaky"),
+        ("relapses", LOAD, None, "failed", "after the last fault, 1 test failed: relapses"),
         ("order broken", HUNT, "stuck", "failed", "1 test failed: order"),
         ("order once", HUNT, None, "inconclusive", "cannot pass twice"),
         (
@@ -51,8 +53,9 @@ def run(project, command, body="run tests", settings="", **options):
     ],
 )
 def test_verdict(project, monkeypatch, words, body, plant, verdict, text):
-    monkeypatch.setattr(runner, "recovery_bound", lambda _: 30 if verdict == "passed" else 0.1)
-    monkeypatch.setattr(runner, "_BACK_OFF", 0.01)
+    for each in (runner, commands):
+        monkeypatch.setattr(each, "recovery_bound", lambda _: 30 if verdict == "passed" else 0.1)
+    monkeypatch.setattr(commands, "_LONGEST_PAUSE", 0.01)
     (project / "stale.xml").write_text("<testsuite><testcase><error/></testcase></testsuite>")
     summary = run(project, f"python3 -S tool.py {words}", body, plant=plant)
     assert summary.verdict == verdict, summary.because

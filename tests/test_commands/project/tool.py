@@ -30,6 +30,7 @@ results = {
     "flaky": FAILED * (count % 2),
     "once": FAILED * bool(count),
     "untidy": FAILED * ("F" in Path("executions").read_text()),
+    "relapses": FAILED * (not works or "F.." in Path("executions").read_text()),
 }
 cases = "".join(f'<testcase name="{e}">{results[e]}</testcase>' for e in words if e in results)
 path = next((e for e in words if e.endswith(".xml")), os.environ["PLANC_JUNIT"])

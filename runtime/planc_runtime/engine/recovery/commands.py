@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 _ATTEMPTS, _ATTEMPTS_IF_HUNG = 5, 3
 """The failures in a row that tell a lasting one from a flaky test. A hang is slow to repeat."""
+_PASSES = 2
+"""The passes in a row that tell a recovery from one good moment."""
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 2.0
 """Retries slow down, because a hunt starts no other cluster while they keep the host busy."""
 
@@ -156,7 +158,7 @@ class CommandRecovery:
 
 
 def _has_held(suite: SuiteRunner, since_heal: list[Execution]) -> bool:
-    """Return whether a pass is a recovery. Directly after a failure, it may be one good moment."""
-    if not since_heal:
-        return False
-    return suite.is_judged_by_test or not any(map(suite.missed_in, since_heal[-2:]))
+    """Return whether passes are a recovery. A hunt runs the command again after its next fault."""
+    passes = 1 if suite.is_hunted or not suite.faults.all else _PASSES
+    last = since_heal[-passes:]
+    return len(last) == passes and (suite.is_judged_by_test or not any(map(suite.missed_in, last)))

@@ -5,7 +5,7 @@ from itertools import product
 
 import pytest
 
-from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.engine.state.run_notes import WORKLOAD, RunNotes
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
@@ -15,13 +15,15 @@ from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 
-def finished(run: Run, result: Result, kind: ResultKind) -> FinishedRun:
+def finished(run: Run, result: Result, kind: ResultKind, workload: str = "load") -> FinishedRun:
     summary = ScenarioSummary(plan="a", source="a.plan", title="a", test="test_a", run=run, wall=1)
     summary.killed_nodes, summary.remarks = [run.value], ["a remark"]
     summary.expectations = [ExpectationSummary(line="a.plan:1", text="a", result=result, kind=kind)]
+    summary.expectations[0].data[WORKLOAD] = workload
     set_verdict(summary, Ending.COMPLETED, "")
     errors = Counter(["500"] if run is Run.STRESS else [])
-    return FinishedRun(summary, RunNotes(errors=errors, ends_in_outage=run is Run.DECLARED))
+    outages = {"load": "line 3 expects an outage"} if run is Run.DECLARED else {}
+    return FinishedRun(summary, RunNotes(errors=errors, outages=outages))
 
 
 @pytest.mark.parametrize("kind", [ResultKind.CHECK, ResultKind.VACUOUS, ResultKind.NOT_SERVING])
@@ -34,3 +36,13 @@ def test_joining_changes_neither_run(kind: ResultKind) -> None:
 
         assert (joint.wall, joint.killed_nodes) == (2, ["declared", "stress"])
         assert [each.summary for each in runs] == before
+
+
+@pytest.mark.parametrize(("workload", "verdict"), [("load", "passed"), ("other", "failed")])
+def test_an_expected_outage_excuses_only_its_workload(workload: str, verdict: str) -> None:
+    stress = finished(Run.STRESS, Result.FAILED, ResultKind.NOT_SERVING, workload)
+
+    joint = join(stress, finished(Run.DECLARED, Result.PASSED, ResultKind.CHECK))
+
+    assert joint.verdict == verdict
+    assert ("line 3 expects an outage" in joint.remarks) == (verdict == "passed")
