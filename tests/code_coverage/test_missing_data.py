@@ -31,7 +31,8 @@ from support.coverage_projects import (
     write,
 )
 
-pytestmark = pytest.mark.system
+# These tests mostly compile, which would starve real-time tests, and they judge no durations.
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
 CALM = 'scenario "calm" { expect call caller.ask("plain") has value == "1" }'
 GATED = "backend: local\ngates: {code-coverage: 10%}\n"
@@ -130,6 +131,7 @@ def test_a_panic_is_reported_as_lost_data(tmp_path):
 
 
 @pytest.mark.parametrize("name", ["gcc", "typescript"])
+@pytest.mark.realtime
 def test_a_crash_of_a_paused_node(name, tmp_path):
     """The heal starts the node again, so the scenario also ends a process that has just begun."""
     root = build(name, tmp_path)
@@ -216,6 +218,7 @@ require("net").createServer((connection) => {
 """
 
 
+@pytest.mark.realtime
 def test_a_busy_script_does_not_finish_its_work_during_the_save(tmp_path):
     require_tools("typescript")
     scenario = CALM.replace("{ ", "{\n").replace(" }", "\ncrash n1\n}")

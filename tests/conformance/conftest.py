@@ -42,11 +42,13 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     )
     places = [place for place in PLACES if place.mode is None or everywhere]
     ids = [place.backend + (f"-{place.mode}" if place.mode else "") for place in places]
-    tried = [
-        pytest.param(place, marks=[pytest.mark.nightly] if _is_nightly(place, exercised) else [])
-        for place in places
-    ]
+    tried = [pytest.param(place, marks=_marks(place, exercised)) for place in places]
     metafunc.parametrize("backend", tried, indirect=True, ids=ids)
+
+
+def _marks(place: Place, exercised: set[str]) -> list[pytest.MarkDecorator]:
+    marks = [pytest.mark.deterministic] if place.backend == "sim" else []
+    return [*marks, pytest.mark.nightly] if _is_nightly(place, exercised) else marks
 
 
 def _is_nightly(place: Place, exercised: set[str]) -> bool:

@@ -45,7 +45,7 @@ def test_a_printed_line_is_all_it_takes(project: Path, planc: Planc, backend: st
     service.write_text(SERVICE.replace("STATE", "the door is open"))
     done = planc("run", "--on", backend)
     assert done.status == 0, done.out + done.err
-    service.write_text(SERVICE.replace("STATE", "the door is shut"))
+    service.write_text(SERVICE.replace("STATE", "the door is closed"))
     done = planc("run", "--on", backend)
     assert done.status == 3, done.out + done.err
-    assert 'did you mean "the door is shut"' in " ".join(done.out.split())
+    assert 'did you mean "the door is closed"' in " ".join(done.out.split())
