@@ -59,6 +59,13 @@ CASES = {
     "login": (LOGIN + STORE, "", DURABLE, 0, {Added.LOGIN, *FINALS}),
     "redirect": (STORE.replace("/read", "/moved"), "", DURABLE, 0, {Added.RESENT, *FINALS}),
     "restart": (STORE, "", "restart n1\nwait 1s\nexpect n1.running", 0, {Added.RESTART_PROBE}),
+    "probed flow": (
+        STORE + "save(k, v) flow {\ncall write(k, v)\ncall read(k)\n}",
+        "mix save 100%",
+        "restart n1\nwait 1s\nexpect n1.running",
+        20,  # Each flow of the load has a second request.
+        {Added.RECOVERY_PROBE},
+    ),
     "processes": (LOGIN + STORE, "processes 2", 'call kv.read("a")', 1, {Added.LOGIN}),
 }
 ON_SIM = [(name, "sim") for name in CASES]

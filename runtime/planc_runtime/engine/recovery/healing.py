@@ -51,7 +51,7 @@ class Healings:
 
     def of(self, cluster: str) -> Healing:
         """A cluster can depend on another through files, so it is checked after any fault."""
-        used = self.used_by(self.topology.nodes_of(cluster))
+        used = self.used_by(self.topology.nodes_of(cluster)) if self.applied else set()
         direct = [each for each in self.applied if self.targets(each, used)]
         return Healing(direct or self.applied, bool(direct))
 

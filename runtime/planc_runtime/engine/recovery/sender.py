@@ -5,6 +5,7 @@ They are in no history, so they change neither a measure nor the history of a pi
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import cycle
@@ -22,9 +23,27 @@ from planc_runtime.engine.recovery.suspects import Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import MOST
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.interfaces.client import Connection, Reply, RunsFlows
 from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.flows import Flow
 from planc_vocabulary.additions import Added
+
+
+@dataclass(frozen=True, slots=True)
+class _RequestCounter:
+    """A `RequestJournal` that only counts. A flow that polls sends any number of requests."""
+
+    added: Counter[Added]
+    kind: Added
+
+    def begin_flow(self, verb: str) -> None:
+        """Only its requests count."""
+
+    def begin(self, operation: str, args: tuple[Any, ...], now: float) -> None:
+        self.added[self.kind] += 1
+
+    def end(self, reply: Reply, now: float) -> None:
+        """A request counts whether or not it is answered."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +101,13 @@ class Sender:
             self._open[workload.name, node] = connect(
                 spec, endpoints, clock=self.phases.now, rng=rng
             )
-        self.config.added[counted_as] += max(
-            1, len(workload.client.operations_within(operation)) - 1
-        )
-        return await self._open[workload.name, node].invoke(operation, args)
+        connection = self._open[workload.name, node]
+        counter = _RequestCounter(self.config.added, counted_as)
+        if isinstance(connection, RunsFlows):
+            connection.record_requests(counter)
+        if not isinstance(workload.client.operations[operation].action, Flow):
+            self.config.added[counted_as] += 1
+        return await connection.invoke(operation, args)
 
     async def close(self) -> None:
         """Close all connections. The next request begins without their state."""
