@@ -341,7 +341,9 @@ def _faults_during(path: Path, history: History) -> list[Fault]:
     except (OSError, ValueError):
         return []
     last = max((operation.invoked for operation in history), default=0.0)
-    faults = faults_of(summary.faults, len(summary.nodes)) if path.name == "history.jsonl" else []
+    # A summary does not tell which nodes have talked to each other.
+    lone_nodes = [each.name for each in summary.nodes] if len(summary.nodes) == 1 else []
+    faults = faults_of(summary.faults, lone_nodes) if path.name == "history.jsonl" else []
     return [fault for fault in faults if fault.start <= last]
 
 

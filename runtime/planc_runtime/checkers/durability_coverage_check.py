@@ -37,7 +37,7 @@ class Fault:
     restarts: bool = False
     """Whether its targets lose their memory."""
     alone: bool = False
-    """Whether its target is the only node of the scenario."""
+    """Whether no other node can hold the data of its targets."""
     line: str = ""
 
     def __str__(self) -> str:

@@ -28,7 +28,7 @@ class Miss:
     @property
     def is_certain(self) -> bool:
         """Whether the only node has restarted, so that no replica can still have the write."""
-        return self.fault.restarts and self.fault.alone
+        return _hits_only_copy(self.fault, self.write, self.read)
 
 
 def misses(
@@ -41,13 +41,21 @@ def misses(
             between = [fault for fault in faults if _is_between(fault, write, read)]
             if shown_later or not between:
                 return []
-            fault = max(between, key=lambda each: (each.restarts and each.alone, each.restarts))
+            fault = max(between, key=lambda e: (_hits_only_copy(e, write, read), e.restarts))
             found.append(Miss(write, read, fault))
     return found
 
 
+def _hits_only_copy(fault: Fault, write: Operation, read: Operation) -> bool:
+    """Return whether a fault has restarted the only node that the write and the read concern."""
+    is_own = not write.displays_cluster or (
+        write.display_node == read.display_node and write.display_node in fault.targets
+    )
+    return fault.restarts and fault.alone and is_own
+
+
 def _is_between(fault: Fault, write: Operation, read: Operation) -> bool:
-    if fault.restarts and fault.alone:
+    if _hits_only_copy(fault, write, read):
         return write.invoked <= fault.start <= completion(read)[0]
     return fault.start <= completion(read)[0] and (fault.end is None or write.invoked <= fault.end)
 

@@ -206,6 +206,17 @@ def test_a_replica_may_still_have_had_a_missed_write() -> None:
     assert verdict.result is Result.INCONCLUSIVE
 
 
+@pytest.mark.parametrize(("target", "result"), [("a.n1", "failed"), ("b.n1", "inconclusive")])
+def test_only_the_restart_of_its_own_node_proves_the_loss_of_a_write(
+    target: str, result: str
+) -> None:
+    operations = [
+        replace(each, node="n1", cluster="a", displays_cluster=True)
+        for each in (*WRITES, read(1, 10), *OVERWRITTEN)
+    ]
+    assert across(replace(CRASH, targets=(target,)), *operations).result == result
+
+
 def test_a_stale_read_is_no_loss() -> None:
     caught_up = across(CRASH, *WRITES, read(1, 10), read(2, 11), *OVERWRITTEN)
     stale_before = across(CRASH, *WRITES, read(1, 4), read(1, 10), *OVERWRITTEN)

@@ -12,3 +12,20 @@ def cluster_links(topology: Topology) -> set[tuple[str, str]]:
     calls = topology.world.calls() if isinstance(topology.world, ObservesCalls) else ()
     seen = {(clusters[a], clusters[b]) for a, b in calls or () if a in clusters and b in clusters}
     return topology.dependencies | seen
+
+
+def lone_nodes(topology: Topology) -> list[str]:
+    """Return the display names of the nodes whose data no other node can hold.
+
+    Such a node is the only one of its cluster, and that cluster has no link to another.
+    """
+    world, clusters = topology.world, topology.clusters
+    sees_traffic = isinstance(world, ObservesCalls) and world.calls() is not None
+    # No backend sees a call over a localhost that two clusters share.
+    declared = (each.declaration for each in topology.nodes())
+    is_shared = any(each is not None and each.network_of for each in declared)
+    if len(clusters) > 1 and (is_shared or not sees_traffic):
+        return []
+    linked = {name for pair in cluster_links(topology) if pair[0] != pair[1] for name in pair}
+    unlinked = (nodes for name, nodes in clusters.items() if name not in linked)
+    return [nodes[0].display_name for nodes in unlinked if len(nodes) == 1]

@@ -485,7 +485,7 @@ class CrossServiceChecks:
             for each in (fault.record for fault in self.faults.all)
             if each.kind in _CRASHES or each.end is None or each.end > first_invoked
         ]
-        return [each for each in faults_of(records, nodes=0) if each.restarts]
+        return [each for each in faults_of(records) if each.restarts]
 
     def _faults(self) -> list[FaultWindow]:
         """Return the faults that were applied, including those without a duration."""

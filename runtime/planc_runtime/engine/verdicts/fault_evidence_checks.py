@@ -4,7 +4,7 @@ faults.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
@@ -25,8 +25,8 @@ _SEQUENCE_PROPERTIES = {"unique-ids": "id", "fenced": "token"}
 """Properties that a system breaks if it resets a counter."""
 
 
-def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
-    """Return the injected faults of a scenario that has this number of nodes."""
+def faults_of(records: Sequence[FaultSummary], lone_nodes: Collection[str] = ()) -> list[Fault]:
+    """Return the injected faults of a scenario. See `cluster_links.lone_nodes`."""
     return [
         Fault(
             each.name,
@@ -34,7 +34,7 @@ def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
             each.end,
             tuple(each.targets),
             restarts=each.kind in HEALED_BY_START,
-            alone=nodes == 1,
+            alone=all(target in lone_nodes for target in each.targets),
             line=each.line,
         )
         for each in records

@@ -14,6 +14,7 @@ from planc_runtime.engine.evidence.convergence_retries import Convergence, retri
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
+from planc_runtime.engine.nodes.cluster_links import lone_nodes
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -171,7 +172,7 @@ class HistoryChecks:
         return self.oplog.history.where(lambda o: id(o) in own or _is_unnamed(o, "dequeue", 0))
 
     def _faults(self) -> list[Fault]:
-        return faults_of([each.record for each in self.faults.all], len(self.topology.nodes()))
+        return faults_of([each.record for each in self.faults.all], lone_nodes(self.topology))
 
     async def _run_checker(self, wanted: HistoryIs, history: History) -> Verdict:
         """Run a checker. A user-defined model (`module:function`) runs wherever user code runs."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections.abc import Callable
 from pathlib import Path
@@ -9,9 +10,13 @@ from typing import Any
 
 import pytest
 
+from planc.hunt.fault_model import FaultKinds, FaultModel
+from planc_runtime.clients.command_transport import CommandTransport
+from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.cluster_tag import ClusterTag
+from planc_runtime.interfaces.node_commands import NODE_PROGRAMS
 from planc_runtime.report.node_role_timeline import DOWN, read_events
 from planc_runtime.report.operation_columns import read_columns
 from planc_runtime.results.summary import ScenarioSummary
@@ -218,6 +223,50 @@ def test_data_in_another_cluster_is_no_evidence_of_durability(run: Run) -> None:
   expect no acknowledged write is lost""")
 
     assert results(summary) == ["inconclusive"]
+
+
+@pytest.mark.parametrize(("link", "result"), [("", "failed"), ("depends on users", "inconclusive")])
+def test_an_unrelated_cluster_does_not_excuse_a_missed_write(
+    run: Run, link: str, result: str
+) -> None:
+    summary = run(
+        """
+  call kv.write("k", 1) on orders.n1
+  crash orders.n1 for 200ms
+  wait until ready(orders) and ready(users) within 5s
+  call kv.read("k") on orders.n1
+  call kv.write("k", 2) on orders.n1
+  expect no acknowledged write is lost""",
+        HEAD.replace("cluster orders {", f"cluster orders {{\n  {link}"),
+    )
+
+    assert results(summary) == [result]
+
+
+def test_a_command_runs_in_the_node_of_its_own_cluster() -> None:
+    hosts = []
+
+    async def run_in_node(host: str, argv: tuple[str, ...]) -> Any:
+        hosts.append(host)
+        return {"exit": 0, "output": "", "errors": ""}
+
+    async def ask() -> None:
+        NODE_PROGRAMS.set(run_in_node)
+        read = OperationSpec("read", (), lambda _: Command(("true",)))
+        transport = CommandTransport(ClientSpec("tool", "exec", {"read": read}))
+        await transport.ask(Endpoint("n1", "127.0.0.1", 1, machine="users-n1"), read, {})
+
+    asyncio.run(ask())
+
+    assert hosts == ["users-n1"]
+
+
+def test_a_hunt_recognizes_the_nodes_of_its_model_in_results() -> None:
+    model = FaultModel("users", ("n1",), (), FaultKinds(), display_names=("users.n1",))
+
+    found = [model.spelling_of(each) for each in ("n1", "users.n1", "orders.n1")]
+
+    assert found == ["n1", "n1", None]
 
 
 def test_an_answer_of_another_cluster_does_not_excuse_timeouts(run: Run) -> None:
