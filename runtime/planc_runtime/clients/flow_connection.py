@@ -20,8 +20,8 @@ from planc_runtime.interfaces.client import (
     Reply,
     RequestJournal,
 )
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_vocabulary.cluster_tag import ClusterTag
 
 _Pending = Reply | Exception | float | Coroutine[Any, Any, Reply] | tuple[str, tuple[Any, ...]]
 """The result of a flow, or what its task must do next."""

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
-from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.additions import Added
+from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 

@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding_compression import LARGE, InternTable
-from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, derive_class
+from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
 
 READS = frozenset({"read", "final_read"})

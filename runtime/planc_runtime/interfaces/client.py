@@ -6,7 +6,6 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
-from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import (
     BUSY,
@@ -15,6 +14,7 @@ from planc_runtime.interfaces.reply_class import (
     ReplyClass,
     derive_class,
 )
+from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 
 
 @dataclass(slots=True)

@@ -17,8 +17,8 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.report.jsonl_reader import read_records
+from planc_vocabulary.cluster_tag import ClusterTag
 
 LIMIT = 100_000
 """The maximum number of individually shown operations per scenario."""

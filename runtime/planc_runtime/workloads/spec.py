@@ -10,7 +10,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.interfaces.cluster_tag import NO_CLUSTER, ClusterTag
+from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.load_rules import LoadRule
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 

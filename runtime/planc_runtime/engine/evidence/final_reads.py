@@ -33,11 +33,11 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_vocabulary.additions import Added
+from planc_vocabulary.cluster_tag import ClusterTag
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""

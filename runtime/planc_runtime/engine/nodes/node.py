@@ -23,7 +23,6 @@ from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.operation import Operation
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.external_nodes import ExternalNode, PodNode
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -46,6 +45,7 @@ from planc_runtime.plan.entities import Cluster, Service
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
+from planc_vocabulary.cluster_tag import ClusterTag
 
 _KILLED = -9
 """The exit status after SIGKILL."""

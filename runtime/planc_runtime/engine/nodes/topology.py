@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.interfaces.backend import World
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.targets import SharesData
+from planc_vocabulary.cluster_tag import ClusterTag
 
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_ups import Switches

@@ -15,11 +15,11 @@ from planc_runtime.clients.command_transport import CommandTransport
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.interfaces.cluster_tag import ClusterTag
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS
 from planc_runtime.report.node_role_timeline import DOWN, read_events
 from planc_runtime.report.operation_columns import read_columns
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.result_kinds import ResultKind
 from support.running import ran
 
