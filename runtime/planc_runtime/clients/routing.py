@@ -254,7 +254,8 @@ class RoutedConnection:
     def _misdirected(self, reply: Reply) -> bool:
         """Return whether the node refused because another one is responsible (RFC 9110, 421)."""
         return (
-            self._spec.route != "each"
+            self._spec.resends
+            and self._spec.route != "each"
             and reply.outcome is Outcome.FAIL
             and reply.fields.get("status") in MISDIRECTED
         )

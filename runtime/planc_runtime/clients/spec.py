@@ -265,6 +265,8 @@ class ClientSpec:
     transport: Callable[[ClientSpec], Any] | None = None
     """A transport factory that overrides the default for `over`."""
     ok_on: frozenset[str] = frozenset()
+    resends: bool = True
+    """False to return the reply of a node that is not responsible, instead of trying again."""
     intercept: Callable[[Any], Any] | None = None
     """Wraps each connection, so that a control can change requests and responses."""
     filter: Callable[[Any], Any] | None = None

@@ -72,7 +72,7 @@ class CommandRecovery:
         self._pending.discard(suite)
         self._judged_faults[suite] = len(healings.faults.all)
         nodes = healings.topology.nodes_of(suite.cluster)
-        if excuse := self.exemptions.of_nodes(nodes, table.Checked.COMMAND):
+        if excuse := self.exemptions.of_nodes(nodes, table.Checked.COMMAND, with_workers=True):
             return self.exemptions.announce(excuse, suite.name)
         healed = min(self._healing(suite).healed_at, self.retries.now())
         missed = await self._missed_since(suite, healed)

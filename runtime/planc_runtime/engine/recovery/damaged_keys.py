@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
+from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import keyed_read
 from planc_runtime.engine.recovery.answers import Answer, answer_of
-from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect
-from planc_runtime.engine.recovery.tolerance import ONE_SUCCESS
+from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
+from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of, verb_of
@@ -22,7 +23,7 @@ _FINAL = "final_read"
 
 
 def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
-    """Return the reads of each key whose last read got an error, the latest key first."""
+    """Return the reads of each key whose last reads got an error, the latest key first."""
     workload = ending.workload
     if (read := keyed_read(workload.client)) is None:
         return []
@@ -39,14 +40,21 @@ def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
     reports_absence = any(
         o.f == read.name and _found_nothing(o) for e in by_key.values() for o in e
     )
+    all_reads = [o for each in by_key.values() for o in each if o.f == read.name]
+    usual = ending.tolerance_of(sorted(all_reads, key=lambda o: o.invoked))
+    tolerance = usual if usual.errors else Tolerance(FEWEST)
+    since_heal = (o for o in all_reads if o.invoked >= ending.recent and is_served(workload, o))
+    serves_at = inf if usual.errors else min((o.invoked for o in since_heal), default=inf)
     damaged = []
     for operations in by_key.values():
-        reads = [o for o in operations if o.f == read.name]
-        if not (reads and reads[-1].invoked >= ending.recent and _is_error(workload, reads[-1])):
+        reads = [o for o in operations if o.f == read.name and o.invoked >= ending.recent]
+        # An earlier error counts if it is unusual, and came when the store served other keys.
+        telling = [*reads[-1:], *(o for o in reads[-FEWEST:] if o.invoked > serves_at)]
+        if not any(_is_error(workload, o) for o in telling):
             continue
         # Some services answer an absent key with an error, with or without faults.
         if (reports_absence or _exists(operations)) and _was_usable(operations, ending):
-            damaged.append(Suspect(workload, read.name, ending.nodes, reads, ONE_SUCCESS, True))
+            damaged.append(Suspect(workload, read.name, ending.nodes, reads, tolerance, True))
     return sorted(damaged, key=lambda each: -each.requests[-1].invoked)
 
 

@@ -18,9 +18,9 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.outage_claims import CLAIMS_OUTAGE, OUTAGE_OF
 from planc_runtime.faults.active_fault_registry import ActiveFault
-from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.flows import Flow
 from planc_vocabulary import recovery_exemptions as table
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
@@ -68,10 +68,23 @@ class Exemptions:
         if remark not in remarks:
             remarks.append(remark)
 
-    def of_nodes(self, nodes: Sequence[ClusterNode], checked: Checked) -> Excuse | None:
+    def of_nodes(
+        self, nodes: Sequence[ClusterNode], checked: Checked, *, with_workers: bool = False
+    ) -> Excuse | None:
         """Return why some nodes need not serve, because of them or of a node that they use."""
-        found = self._of_used(self.healings.used_by(nodes))
+        found = self._of_used(self.healings.used_by(nodes, with_workers=with_workers))
         return next((each for each in found if checked in each.exemption.covers), None)
+
+    def of_load(self, workload: Workload, node: ClusterNode) -> Excuse | None:
+        """Return why a node need not serve a workload."""
+        client = workload.client
+        # A program may use other nodes than the one that it is given.
+        is_program = client.over in ("python", "exec") or client.program is not None
+        nodes = self.healings.topology.nodes_of(node.cluster) if is_program else [node]
+        awaits_work = is_program or any(
+            isinstance(e.action, Flow) for e in client.operations.values()
+        )
+        return self.of_nodes(nodes, self.of_loads, with_workers=awaits_work)
 
     def of_changes(self, nodes: Sequence[ClusterNode]) -> Excuse | None:
         """Return why some nodes may stay read-only."""
@@ -85,7 +98,7 @@ class Exemptions:
         if self.of_loads not in table.EXPECTED_BY_MEASURE.covers:
             return None
         for each in self.recorder.summary.expectations:
-            if each.result is Result.PASSED and each.data.get(CLAIMS_OUTAGE):
+            if each.data.get(CLAIMS_OUTAGE):
                 load, name = each.data[OUTAGE_OF]
                 if load in (None, workload.name) and name in (None, operation):
                     return Excuse(table.EXPECTED_BY_MEASURE, each.line)

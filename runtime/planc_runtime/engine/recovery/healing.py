@@ -64,27 +64,37 @@ class Healings:
         hit = {each.machine for each in fault.nodes if not each.is_mock}
         return not hit or any(each.machine in hit for each in nodes)
 
-    def used_by(self, nodes: Iterable[ClusterNode]) -> set[ClusterNode]:
+    def used_by(
+        self, nodes: Iterable[ClusterNode], *, with_workers: bool = False
+    ) -> set[ClusterNode]:
         """Return some nodes with those that they declare or were seen to use, also indirectly.
 
-        Without a view of the traffic, any node may use any other.
+        A worker calls the queue that it serves, and a leader may call its followers. So
+        `with_workers`, and within a cluster, a call counts in both directions. Without a view of
+        the traffic, any node may use any other.
         """
         world, everyone = self.topology.world, self.topology.nodes()
         calls = world.calls() if isinstance(world, ObservesCalls) else None
         if calls is None:
             return set(everyone)
-        by_host, called = {each.machine: each for each in everyone}, defaultdict(list)
-        for source, target in calls:
-            if target in by_host:
-                called[source].append(by_host[target])
+        by_host, uses = {each.machine: each for each in everyone}, defaultdict(list)
+        seen = ((by_host[a], by_host[b]) for a, b in calls if a in by_host and b in by_host)
+        for source, target in (*seen, *self._declared_calls()):
+            uses[source].append(target)
+            if with_workers or source.cluster == target.cluster:
+                uses[target].append(source)
         used, pending = set[ClusterNode](), list(nodes)
         while pending:
             if (node := pending.pop()) not in used:
                 used.add(node)
-                pending += called[node.machine]
-                declared = () if node.declaration is None else node.declaration.depends
-                pending += (e for each in declared for e in self.topology.nodes_of(each.cluster))
+                pending += uses[node]
         return used
+
+    def _declared_calls(self) -> Iterator[tuple[ClusterNode, ClusterNode]]:
+        for node in self.topology.nodes():
+            if node.declaration is not None:
+                for each in node.declaration.depends:
+                    yield from ((node, target) for target in self.topology.nodes_of(each.cluster))
 
 
 def end_of(fault: ActiveFault) -> float:

@@ -71,7 +71,9 @@ class InterruptedFlows:
             rest = Remainder.of(workload, name, position)
             if rest is None or self.recorder.has_failed:
                 continue
-            if excuse := self.exemptions.of_nodes(self.sender.nodes(workload), Checked.FLOW):
+            if excuse := self.exemptions.of_nodes(
+                self.sender.nodes(workload), Checked.FLOW, with_workers=True
+            ):
                 self._announce(excuse, rest)
             elif verdict := await self._verdict(rest, stopped, flows):
                 self.recorder.record_expectation(rest.check.location, verdict.wanted, verdict)

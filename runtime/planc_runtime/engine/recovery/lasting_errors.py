@@ -26,9 +26,6 @@ from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary import recovery_exemptions as table
 
-_REACHES_ANY_NODE = frozenset({"python", "exec"})
-"""These clients are programs, which may use other nodes than the one that they are given."""
-
 
 @dataclass(frozen=True, slots=True)
 class LastingErrors:
@@ -61,15 +58,11 @@ class LastingErrors:
         """Return the requests of a workload to the nodes that must serve it again, if any."""
         cluster, nodes = workload.on.name, self.probes.sender.nodes(workload)
         claim = self.exemptions.of_measures(workload, None)
-        excuses: dict[ClusterNode, Excuse | None] = dict.fromkeys(nodes, claim)
-        is_whole = workload.client.over in _REACHES_ANY_NODE or workload.client.program
-        for node in (each for each in nodes if not excuses[each]):
-            used = self.exemptions.healings.topology.nodes_of(cluster) if is_whole else [node]
-            excuses[node] = self.exemptions.of_nodes(used, self.exemptions.of_loads)
+        excuses = {each: claim or self.exemptions.of_load(workload, each) for each in nodes}
         required = [each for each in nodes if not excuses[each]]
-        for node, excuse in excuses.items():
-            if excuse is not None:
-                self._excuse(workload, excuse, node.display_name if required else cluster)
+        for excuse in dict.fromkeys(filter(None, excuses.values())):
+            names = ", ".join(each.display_name for each in nodes if excuses[each] == excuse)
+            self._excuse(workload, excuse, names if required else cluster)
         if not required:
             return None
         requests = requests_by_operation(self.oplog.history, workload)
@@ -159,7 +152,7 @@ class LastingErrors:
         workload, healed = ending.workload, ending.healing.healed_at
         for outage in sorted(outages, key=lambda each: each.answer is not Answer.ERROR):
             # A node can exit while it is probed.
-            excuse = self.exemptions.of_nodes([outage.node], self.exemptions.of_loads)
+            excuse = self.exemptions.of_load(workload, outage.node)
             excuse = excuse or self.exemptions.of_reply(outage.node, outage.reply)
             if excuse or outage.may_lack_session:
                 subject = messages.subject_of(workload.on.name, [outage.suspect.operation])

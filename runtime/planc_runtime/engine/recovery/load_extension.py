@@ -169,7 +169,7 @@ class LoadExtension:
 
     def _is_excused(self, cluster: str) -> bool:
         nodes = self.exemptions.healings.topology.nodes_of(cluster)
-        if excuse := self.exemptions.of_nodes(nodes, Checked.TAGGED_LOAD):
+        if excuse := self.exemptions.of_nodes(nodes, Checked.TAGGED_LOAD, with_workers=True):
             self.exemptions.announce(excuse, cluster)
         return excuse is not None
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.clients.routing import MISDIRECTED
 from planc_runtime.engine.clients.sent_operations import is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block
@@ -20,6 +21,8 @@ from planc_vocabulary.additions import Added
 
 _GAP, _SIMULATED_GAP = 0.1, 0.5
 """Seconds between the probes of a suspect, so that one good moment does not hold them all."""
+_ENOUGH = 10
+"""The outages of a workload after which an attempt probes no further key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,8 +115,11 @@ class Probes:
             unfinished = []
             for series in running:
                 suspect = series.suspect
-                # One unreadable key decides this attempt, and there may be thousands.
-                if suspect.is_of_key and any(e.suspect.workload is suspect.workload for e in found):
+                # There may be thousands of unreadable keys, and the next attempt has the rest.
+                if (
+                    suspect.is_of_key
+                    and sum(e.suspect.workload is suspect.workload for e in found) >= _ENOUGH
+                ):
                     continue
                 await self._add_probe(series, next(open_[suspect]))
                 is_late = self.retries.now() - began > gap * suspect.tolerance.requests
@@ -134,7 +140,8 @@ class Probes:
             reply = await self.sender.send(workload, node, name, args, self.counted_as)
             answer = answer_of(workload.client, name, reply.reply_class)
             is_waiting = reply.is_turned_away and may_block(workload.client, name)
-            if answer is Answer.SERVED or (answer is Answer.SILENCE and is_waiting):
+            refers = suspect.is_of_node and reply.fields.get("status") in MISDIRECTED
+            if answer is Answer.SERVED or refers or (answer is Answer.SILENCE and is_waiting):
                 series.served += 1
                 # The others may each cost a timeout.
                 suspect.nodes = [node, *(each for each in suspect.nodes if each is not node)]

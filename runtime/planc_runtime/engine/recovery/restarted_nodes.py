@@ -103,7 +103,14 @@ class RestartedNodes:
             return has_worked, only_looks(client, name), not may_block(client, name)
 
         name = max(sent, key=merit)
-        suspect = Suspect(workload, name, [node], sent[name], Tolerance(FEWEST, FEWEST - 1))
+        suspect = Suspect(
+            workload,
+            name,
+            [node],
+            sent[name],
+            Tolerance(FEWEST, FEWEST - 1),
+            is_of_node=len(self.probes.sender.nodes(workload)) > 1,
+        )
         outages = await self.probes.outages([suspect], _FIRST_ANSWER)
         return "".join(f"`{name}` ended with {each.reply.error}" for each in outages)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import cycle
 from typing import Any
 
@@ -71,7 +71,9 @@ class Sender:
         return [each for each in self.nodes(workload) if not has_exited(each)]
 
     def spec(self, workload: Workload) -> ClientSpec:
-        return self.client_factory.client_spec(workload.client, workload.timeout)
+        """A client that resent a refused request would end it with a timeout, which hides that."""
+        spec = self.client_factory.client_spec(workload.client, workload.timeout)
+        return replace(spec, resends=False)
 
     def arguments(self, suspect: Suspect) -> Iterator[Sequence[Any]]:
         """Return an endless supply of arguments for the probes of a suspect."""

@@ -34,6 +34,8 @@ class Suspect:
     tolerance: Tolerance
     is_of_key: bool = False
     """True if all its requests read the same key."""
+    is_of_node: bool = False
+    """True if its node is one of several, so that it may refer a request to another."""
     answers: list[Answer] = field(init=False)
     """Those of its last requests."""
 
@@ -94,7 +96,7 @@ class LoadEnding:
         client = self.workload.client
         for name in sorted(self.by_operation, key=lambda name: not only_looks(client, name)):
             requests = self.by_operation[name]
-            whole = Suspect(self.workload, name, self.nodes, requests, self._tolerance(requests))
+            whole = Suspect(self.workload, name, self.nodes, requests, self.tolerance_of(requests))
             yield replace(whole, nodes=self._kept_to(whole))
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
@@ -110,8 +112,10 @@ class LoadEnding:
             if node.name in serving and not node.service.roles:
                 sent = [each for each in whole.requests if node.received(each)]
                 if sent and sent[-1].invoked >= self.recent:
-                    tolerance = self._tolerance(sent)
-                    yield Suspect(self.workload, whole.operation, [node], sent, tolerance)
+                    tolerance = self.tolerance_of(sent)
+                    yield Suspect(
+                        self.workload, whole.operation, [node], sent, tolerance, is_of_node=True
+                    )
 
     def _kept_to(self, whole: Suspect) -> Sequence[ClusterNode]:
         """Another node is no help to clients that stay with a broken one, unless it has a role."""
@@ -121,7 +125,7 @@ class LoadEnding:
             return self.nodes
         return [node for node in self.nodes if any(map(node.received, last))] or self.nodes
 
-    def _tolerance(self, requests: Sequence[Operation]) -> Tolerance:
+    def tolerance_of(self, requests: Sequence[Operation]) -> Tolerance:
         return tolerance_after(self._answers_before(requests), self._baseline)
 
     def _answers_before(self, requests: Sequence[Operation]) -> list[Answer]:

@@ -230,7 +230,7 @@ class MeasureChecks:
         requirement = f"{wanted.symbol} {replace(limit, unit=measurement.unit).text}"
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
         verdict = _verdict(left, measurement, requirement, compare, limit.reason)
-        if verdict.result is Result.PASSED and self._needs_outage(left, window, compare):
+        if self._needs_outage(left, window, compare, verdict.result):
             of = None if left.of is None else str(value_of(left.of, self.context.scope()))
             verdict.data.update({CLAIMS_OUTAGE: True, OUTAGE_OF: [left.on and left.on.name, of]})
         return self._with_examples(verdict, left, window)
@@ -248,15 +248,21 @@ class MeasureChecks:
         return replace(verdict, examples=examples, further=further)
 
     def _needs_outage(
-        self, wanted: Measure, window: Window | None, compare: Callable[[Bounds], Result]
+        self,
+        wanted: Measure,
+        window: Window | None,
+        compare: Callable[[Bounds], Result],
+        result: Result,
     ) -> bool:
         """Return whether a bound on service would be violated if the system had recovered."""
         row = MEASURES_BY_LABEL.get(wanted.name)
         if row is None or row.of_nodes or row.better not in ("higher", "lower"):
             return False
         best = 0.0 if row.better == "lower" else inf if row.type == "rate" else 1.0
-        if compare(Bounds(best, best)) is Result.PASSED:
+        if result is Result.FAILED or compare(Bounds(best, best)) is Result.PASSED:
             return False
+        if result is Result.INCONCLUSIVE:
+            return True  # The scenario cannot pass, and must not fail for what it may expect.
         recovered = as_if_recovered(self._of(wanted.on), self.phases.timeline())
         if recovered is None:
             return False

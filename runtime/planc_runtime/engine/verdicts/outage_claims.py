@@ -9,7 +9,7 @@ from planc_runtime.history.operation import Outcome
 from planc_runtime.history.windows import Timeline
 
 CLAIMS_OUTAGE = "claims_outage"
-"""The data key of a measure that passed, and would not have if the system had recovered."""
+"""The data key of a measure that would have failed if the system had recovered."""
 OUTAGE_OF = "outage_of"
 """The data key with the workload and the operation of such a measure. None stands for all."""
 
