@@ -59,6 +59,7 @@ from planc_runtime.plan.actions import (
     Weighted,
     When,
 )
+from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
 from planc_runtime.plan.node_targets import NodeGroup
 from planc_runtime.plan.nodeset import NodeSet
@@ -470,7 +471,7 @@ class FaultInjector:
 
     def _stream(self, action: Action) -> Random:
         """Return the statement's own random stream, which other statements cannot disturb."""
-        description = action.describe()
+        description = stable_text(action.describe)
         self._occurrences[description] += 1
         return self._context.rng("faults", description, self._occurrences[description])
 

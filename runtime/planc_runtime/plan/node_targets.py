@@ -6,9 +6,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
 from planc_runtime.plan.nodeset import NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
+from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.port_selection import declares
 
 Target = Expr
@@ -50,7 +52,9 @@ class OneNode(Expr):
         return NodeSet(tuple(found), single=True)
 
     def describe(self) -> str:
-        return self.name
+        if self.name not in AMBIGUOUS_NAMES.get():
+            return self.name
+        return ClusterTag(describe(self.cluster), is_displayed=True).display_name(self.name)
 
     def parts(self) -> Iterable[Expr]:
         return (self.cluster,)

@@ -43,6 +43,8 @@ class Topology:
     reply_cuts: ReplyCuts | None = field(init=False, default=None)
     """None in a simulation, where a seed keeps the history that it had before this record."""
     moving_names: dict[str, MovingName] = field(init=False, default_factory=dict)
+    ambiguous_names: set[str] = field(init=False, default_factory=set)
+    """The names that nodes of several clusters have."""
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +36,7 @@ class NodePlacer:
     listener: NodeListener
     log_folder: Path
     config: ScenarioConfig
+    _node_names: set[str] = field(init=False, default_factory=set)
 
     async def place(self, clusters: Sequence[Cluster]) -> None:
         """Add clusters to the topology, with an address and directories for every node."""
@@ -86,6 +87,9 @@ class NodePlacer:
             or name in self.topology.hosts
             or name in (OBSERVER, TESTER)
         )
+        if name in self._node_names:
+            self.topology.ambiguous_names.add(name)
+        self._node_names.add(name)
         machine = f"{cluster.name}-{name}" if taken else name
         self.topology.node_hosts.add(machine)
         return machine

@@ -44,6 +44,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Window, WindowKind
 from planc_runtime.interfaces.backend import World
+from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expectations import Measure, NotSlower
 from planc_runtime.plan.expr import value_of
 from planc_vocabulary.measures import MEASURES_BY_LABEL
@@ -124,7 +125,8 @@ class Baselines:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), comparison.wanted)
         caveat = _inconclusive_reason(before, after, operations, timeline, window)
         if before is None:
-            verdict = self._against_stored_runs(comparison, after, wanted.describe(), caveat)
+            key = stable_text(wanted.describe)
+            verdict = self._against_stored_runs(comparison, after, key, caveat)
         else:
             verdict = within_one_run(comparison, before, after)
         if caveat and verdict.result is Result.PASSED:

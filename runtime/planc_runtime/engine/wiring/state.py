@@ -21,6 +21,7 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import World
+from planc_runtime.plan.ambiguous_names import AMBIGUOUS_NAMES
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.scenario_facts import Feature
@@ -51,6 +52,7 @@ def build_state(
     summary.added = config.added
     recorder = Recorder(config, summary, events, notes)
     topology = Topology(world, has_earlier_data=config.fresh_keys)
+    AMBIGUOUS_NAMES.set(topology.ambiguous_names)
     simulator = simulator_version(config.declaration, config.options)
     faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(simulator))
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1

@@ -177,6 +177,7 @@ def test_every_record_names_the_cluster(run: Run) -> None:
 
     assert [each.name for each in summary.nodes] == ["orders.n1", "users.n1"]
     assert [each.targets for each in summary.faults] == [["users.n1"]]
+    assert summary.faults[0].name == "crash users.n1 for 200ms"
     assert [each.node for each in summary.exits] == ["users.n1"]
     assert {each.node for each in summary.errors} == {"users.n1"}
     assert "connection refused on users.n1" in summary.because
@@ -198,6 +199,27 @@ def test_the_report_has_a_lane_for_each_node(run: Run) -> None:
 
 def test_nodes_of_two_clusters_are_not_equal(run: Run) -> None:
     assert results(run("  expect orders.n1 == users.n1")) == ["failed"]
+
+
+def test_the_evidence_of_a_condition_names_the_cluster(run: Run) -> None:
+    (failed,) = run("  expect orders.n1.status.mode != users.n1.status.mode").expectations
+
+    said = " ".join([failed.measured, *failed.evidence])
+    assert 'status(orders.n1).mode was "healthy"' in said
+    assert 'status(users.n1).mode was "healthy"' in said
+
+
+def test_another_cluster_does_not_change_the_random_choices_of_a_fault(run: Run) -> None:
+    def downtime(head: str) -> float:
+        (fault,) = run(
+            "  crash orders.n1 for 1s..9s\n  wait 10s\n  expect ready(users)", head
+        ).faults
+        assert fault.end is not None
+        return fault.end - fault.start
+
+    renamed = HEAD.replace("users {\n  nodes 1 of store", "users {\n  nodes 1 of store as other")
+
+    assert downtime(HEAD) == pytest.approx(downtime(renamed))
 
 
 def test_each_node_has_its_own_share_of_requests(run: Run) -> None:

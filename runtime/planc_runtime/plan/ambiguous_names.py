@@ -1,0 +1,21 @@
+"""The names that nodes of several clusters have, which a description prefixes with the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Set
+from contextvars import ContextVar
+
+AMBIGUOUS_NAMES: ContextVar[Set[str]] = ContextVar("planc_ambiguous_names", default=frozenset())
+"""Those of the running scenario."""
+
+
+def stable_text(describe: Callable[[], str]) -> str:
+    """Return a description without those prefixes, as the key of a random stream or a baseline.
+
+    Pinned seeds and stored baselines depend on it.
+    """
+    token = AMBIGUOUS_NAMES.set(frozenset())
+    try:
+        return describe()
+    finally:
+        AMBIGUOUS_NAMES.reset(token)
