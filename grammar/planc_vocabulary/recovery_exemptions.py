@@ -127,6 +127,12 @@ DEPENDS_ON_STATE = Exemption(
     Scope.OPERATION,
     _LOADS,
 )
+FINDS_NOTHING = Exemption(
+    "An operation ends with only 404, and has arguments or also got 404 before the faults.",
+    "it now finds nothing, which shows a loss only to a check of the data",
+    Scope.OPERATION,
+    _LOADS,
+)
 FOLLOWER = Exemption(
     "A workload's `nodes` have roles, and none of them is the leader any more.",
     "{node} is no leader, and may refuse requests",
@@ -164,6 +170,7 @@ EXEMPTIONS = (
     RESTARTED,
     NEVER_WORKED,
     DEPENDS_ON_STATE,
+    FINDS_NOTHING,
     FOLLOWER,
     NO_SESSION,
     RESULTS_EXPIRE,

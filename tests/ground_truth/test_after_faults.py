@@ -113,6 +113,20 @@ def test_errors_must_end_after_the_heal(tmp_path, behaviour, body, nodes, verdic
     check(tmp_path, template, behaviour, verdict, "still ends with 500" * (verdict == "failed"))
 
 
+@pytest.mark.parametrize(
+    ("operation", "verdict", "words"),
+    [
+        ('look() GET "/read/home"', "failed", "`look` on n1 still ends with 404"),
+        ('look(k) GET "/read/{k}"', "passed", "`look` on store was not checked: it now finds"),
+    ],
+    ids=["a page", "a key"],
+)
+def test_only_absent_data_explains_a_lasting_404(tmp_path, operation, verdict, words):
+    template = plan("crashing", operation, "clients 4\n rate 20/s", CRASH)
+    check(tmp_path, template, "finds_nothing", verdict, words)
+    assert "not checked" not in verdict_and_reason(tmp_path, template, "healthy")[1]
+
+
 @pytest.mark.parametrize("protocol", ["redis", "tcp", "grpc", "python", "flow"])
 def test_lasting_errors_fail_in_any_protocol(tmp_path, protocol):
     template = plan("crashing", REGISTER, "clients 4\n rate 10/s", CRASH)

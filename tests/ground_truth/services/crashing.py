@@ -21,6 +21,8 @@ class Crashing(Service):
         await asyncio.sleep(0.02)
         if self.after_restart("ruined", f"cannot_{operation}"):
             return Status(500)
+        if self.after_restart("finds_nothing"):
+            return Status(404)
         if self.after_restart("warms_up") and self.elapsed() < 45:
             return Status(500)
         return await super().respond(operation, key, body)

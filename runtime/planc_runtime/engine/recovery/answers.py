@@ -51,7 +51,11 @@ def _is_groundless_refusal(client: Client, operation: str, found: ReplyClass) ->
     if found is ReplyClass.DENIED:
         is_valid_always = only_looks(client, operation) or _always_applies(client, operation)
         return client.over in _DENY_ON_ERROR or is_valid_always
-    return found is ReplyClass.NOT_FOUND and _always_applies(client, operation)
+    if found is not ReplyClass.NOT_FOUND:
+        return False
+    declared = client.operations[operation]
+    is_page = not (declared.parameters or declared.meaning.verb in VERBS)
+    return _always_applies(client, operation) or (is_page and only_looks(client, operation))
 
 
 def only_looks(client: Client, operation: str) -> bool:

@@ -81,7 +81,8 @@ class LastingErrors:
             each
             for whole in operations
             for each in (whole, *ending.by_node(whole))
-            if each.ends_badly and not self._is_excused(each, ending, others_work=works)
+            if each.ends_badly or ending.finds_nothing(each)
+            if not self._is_excused(each, ending, others_work=works)
         ]
         yield from found
         if not found and self._is_unseen(ending):
@@ -122,6 +123,8 @@ class LastingErrors:
             return Excuse(table.NEVER_WORKED)
         if claim := self.exemptions.of_measures(suspect.workload, name):
             return claim
+        if ending.finds_nothing(suspect):
+            return Excuse(table.FINDS_NOTHING)
         if deposed := self._deposed(ending):
             return Excuse(table.FOLLOWER, node=deposed.display_name)
         if not others_work or only_looks(client, name):

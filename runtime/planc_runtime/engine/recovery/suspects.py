@@ -12,10 +12,17 @@ from dataclasses import dataclass, field, replace
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block, only_looks
 from planc_runtime.engine.recovery.healing import Healing
-from planc_runtime.engine.recovery.tolerance import BASELINE, Tolerance, tolerance_after
+from planc_runtime.engine.recovery.tolerance import (
+    BASELINE,
+    FEWEST,
+    MOST,
+    Tolerance,
+    tolerance_after,
+)
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
 
 _LAST_MOMENT = 1.0
@@ -116,6 +123,19 @@ class LoadEnding:
                     yield Suspect(
                         self.workload, whole.operation, [node], sent, tolerance, is_of_node=True
                     )
+
+    def finds_nothing(self, suspect: Suspect) -> bool:
+        """Return whether an operation has come to end in 404s that absent data may explain."""
+        last = suspect.requests[-MOST:]
+        if len(last) < FEWEST or any(e.reply_class is not ReplyClass.NOT_FOUND for e in last):
+            return False
+        before = [each.reply_class for each in self._before(suspect.requests)]
+        if is_served(self.workload, last[-1]):
+            # If most keys were absent before too, these replies are no change.
+            return bool(before) and 2 * before[-MOST:].count(ReplyClass.NOT_FOUND) < len(
+                before[-MOST:]
+            )
+        return ReplyClass.NOT_FOUND in before
 
     def _kept_to(self, whole: Suspect) -> Sequence[ClusterNode]:
         """Another node is no help to clients that stay with a broken one, unless it has a role."""
