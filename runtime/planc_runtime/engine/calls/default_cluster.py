@@ -32,18 +32,25 @@ class DefaultCluster:
         clusters = self._topology.clusters.items()
         fitting = {name: found for name, nodes in clusters if (found := served_by(client, nodes))}
         programs = {name: program_of(nodes[0].service) for name, nodes in fitting.items()}
-        if len(set(programs.values())) < 2:
+        if len(fitting) < 2:
             return next(iter(fitting.values()), ())
         workloads = declared(self._config.declaration.body.__globals__, Workload)
-        loaded = {programs.get(each.on.name) for each in workloads if each.client is client}
-        for known in (loaded, self._called[client]):
+        loaded = [each.on.name for each in workloads if each.client is client]
+        first, *others = fitting
+        if len(set(programs.values())) < 2:
+            if loaded and first not in loaded and loaded[0] in others:
+                self._remark(client, first, loaded[0])
+            return fitting[first]
+        for known in ({programs.get(each) for each in loaded}, self._called[client]):
             if chosen := next((name for name in fitting if programs[name] in known), None):
                 return fitting[chosen]
-        first, *others = fitting
+        self._remark(client, first, others[0])
+        return fitting[first]
+
+    def _remark(self, client: Client, chosen: str, other: str) -> None:
         remark = (
-            f"a call of {client.name} without `on` went to {first}, but {others[0]} has such a "
-            f"port too; write `on {first}` or `on {others[0]}`"
+            f"a call of {client.name} without `on` went to {chosen}, but {other} has such a "
+            f"port too; write `on {chosen}` or `on {other}`"
         )
         if remark not in self._remarks:
             self._remarks.append(remark)
-        return fitting[first]

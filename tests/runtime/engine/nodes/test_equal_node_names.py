@@ -320,3 +320,11 @@ def test_final_reads_of_another_cluster_are_not_in_the_history_of_a_workload() -
 )
 def test_display_names(tag: ClusterTag, node: str, displayed: str) -> None:
     assert tag.display_name(node) == displayed
+
+
+def test_a_call_that_misses_the_cluster_of_its_workloads_gets_a_remark(run: Run) -> None:
+    head = HEAD.replace("workload buying on orders", "workload buying on users")
+    body = "  expect orders.n1.running\n  call kv.mode()\n  run buying for 1s"
+
+    assert "without `on` went to orders, but users" in "".join(run(body, head).remarks)
+    assert "without `on`" not in "".join(run(body).remarks)
