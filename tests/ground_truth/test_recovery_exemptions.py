@@ -1,0 +1,261 @@
+"""Each exemption from recovery applies, is printed, and covers no more than its cause."""
+
+from dataclasses import dataclass, replace
+
+import pytest
+
+from planc_vocabulary import recovery_exemptions as table
+
+from .recovery_cases import WORKS_AGAIN, Case, has_not_recovered, report
+from .runner import verdict_and_reason
+from .test_after_faults import CRASH, POLL, jobs
+
+pytestmark = pytest.mark.process
+
+RUINED, UNWRITABLE = Case("breaks=all"), Case("breaks=write")
+PAIR = Case("breaks=all", nodes=2)
+"""Two nodes that exchange nothing. The crash of n1 ruins it."""
+APP = Case("backend=reconnects", timeline="", db="breaks=all")
+ROLES = """status GET "/role" on http returns json
+  role leader when status.value == "leader\""""
+FAILOVER = Case("breaks=write leads=once", nodes=2, service=ROLES, targets="leader(store)")
+QUEUE = Case(client='enqueue(v) POST "/enqueue/q" json { value: v }', mix="read 50%, enqueue 50%")
+EXPORTS = Case(client='export() POST "/export"', mix="read 40%, write 40%, export 20%")
+MORTAL = Case(nodes=2, service="mortal", client='quit() POST "/exit"')
+EXIT = "at 3s call api.quit() on store.n2"
+EXPECTS_500 = 'expect call api.read("a") on store.{} has code == 500'
+SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
+FULL_DISK = "at 2s fill disk of store.n1 for 1s"
+FAILED_SYNCS = "at 1s fail fsync of store.{} for 500ms"
+BROKEN_WRITES = "expect availability of write after heal == 0%"
+
+
+@dataclass(frozen=True)
+class Example:
+    exemption: table.Exemption
+    excused: Case
+    remark: str
+    """`{line}` stands for the location of the cause."""
+    cause: str
+    """Words of the line that causes the exemption, if one does."""
+    beyond: dict[str, Case]
+    """Cases with the same cause or a similar one, and an outage that it does not explain."""
+
+
+EXAMPLES = {
+    "left down": Example(
+        table.LEFT_DOWN,
+        APP.plus(timeline="at 2s crash db.n1"),
+        "recovery of store was not checked: {line} leaves db.n1 down until the load ends",
+        "crash db.n1",
+        {
+            "another node": PAIR.plus(timeline="at 3s crash store.n2"),
+            "with the tag": replace(RUINED, timeline="at 2s crash store.n1", is_tagged=True),
+        },
+    ),
+    "never healed": Example(
+        table.NEVER_HEALED,
+        Case(timeline="at 2s pause store.n1"),
+        "recovery of store was not checked: {line} lasts until the load ends",
+        "pause store.n1",
+        {
+            "another node": PAIR.plus(timeline="at 3s pause store.n2"),
+            "a fault that healed": RUINED.plus(timeline="at 1s slow links of store.n1 by 5ms"),
+        },
+    ),
+    "damaged files": Example(
+        table.DAMAGED_FILES,
+        RUINED.plus(timeline='at 2200ms truncate "journal" of store.n1'),
+        "recovery of store was not checked: {line} damages the files of n1",
+        "truncate",
+        {"another node": PAIR.plus(timeline='at 1s truncate "journal" of store.n2')},
+    ),
+    "sync in doubt": Example(
+        table.SYNC_IN_DOUBT,
+        replace(RUINED, timeline=FAILED_SYNCS.format("n1")),
+        "recovery of store was not checked: n1 was not restarted after {line} failed its syncs",
+        "fail fsync",
+        {
+            "another node": PAIR.plus(timeline=FAILED_SYNCS.format("n2")),
+            "after a restart": RUINED.plus(timeline=FAILED_SYNCS.format("n1")),
+        },
+    ),
+    "exhausted": Example(
+        table.EXHAUSTED,
+        replace(UNWRITABLE, timeline=FULL_DISK),
+        "recovery of `write` on store was not checked: n1 may stay read-only after {line}",
+        "fill disk",
+        {
+            "reads": Case("breaks=read", timeline=FULL_DISK),
+            "all operations": replace(RUINED, timeline=FULL_DISK),
+            "another node": replace(UNWRITABLE, nodes=2).plus(
+                timeline=FULL_DISK.replace("n1", "n2")
+            ),
+        },
+    ),
+    "exited": Example(
+        table.EXITED,
+        MORTAL.plus(timeline=EXIT),
+        "recovery of n2 was not checked: n2 has exited",
+        "",
+        {"another node": MORTAL.plus(traits="breaks=all", timeline=EXIT)},
+    ),
+    "expected by a step": Example(
+        table.EXPECTED_BY_STEP,
+        RUINED.plus(after=EXPECTS_500.format("n1")),
+        "recovery of store was not checked: {line} expects an outage",
+        "expect call",
+        {
+            "another node": PAIR.plus(
+                timeline="at 2s crash store.n2 for 500ms", after=EXPECTS_500.format("n2")
+            ),
+            "before the fault": RUINED.plus(
+                before='expect http GET "{url(store.n1, http)}/status/500" has code == 500'
+            ),
+            "not implemented": RUINED.plus(
+                after='expect http GET "{url(store.n1, http)}/status/501" has code == 501'
+            ),
+        },
+    ),
+    "expected by a measure": Example(
+        table.EXPECTED_BY_MEASURE,
+        UNWRITABLE.plus(after=BROKEN_WRITES),
+        "recovery of `write` on store was not checked: {line} expects an outage",
+        "expect availability",
+        {
+            "another operation": RUINED.plus(after=BROKEN_WRITES),
+            "errors of the fault": RUINED.plus(after="expect availability during faults < 50%"),
+        },
+    ),
+    "restarted": Example(
+        table.RESTARTED,
+        RUINED.plus(traits="life=2", timeline=SECOND_CRASH),
+        "recovery of store from an earlier fault was not checked: "
+        "it still failed when {line} restarted n1",
+        SECOND_CRASH,
+        {"the later fault": RUINED.plus(timeline=SECOND_CRASH)},
+    ),
+    "never worked": Example(
+        table.NEVER_WORKED,
+        EXPORTS,
+        "recovery of `export` on store was not checked: "
+        "it never worked, or it also fails without a fault",
+        "",
+        {"another operation": EXPORTS.plus(traits="breaks=write")},
+    ),
+    "depends on the state": Example(
+        table.DEPENDS_ON_STATE,
+        QUEUE.plus(traits="breaks=enqueue error=429"),
+        "recovery of `enqueue` on store was not checked: "
+        "it may block or be refused in a healthy service",
+        "",
+        {
+            "all operations": QUEUE.plus(traits="breaks=all"),
+            "another operation": replace(
+                QUEUE, traits="breaks=enqueue,write", mix="read 40%, write 30%, enqueue 30%"
+            ),
+        },
+    ),
+    "follower": Example(
+        table.FOLLOWER,
+        FAILOVER,
+        "recovery of `write` on store was not checked: n1 is no leader, and may refuse requests",
+        "",
+        {"still the leader": replace(FAILOVER, traits="breaks=write leads=always")},
+    ),
+    "no session": Example(
+        table.NO_SESSION,
+        RUINED.plus(traits="error=401", client="cookies"),
+        "on store was not checked: planc lacks the session of the load's client",
+        "",
+        {
+            "without cookies": RUINED.plus(traits="error=401"),
+            "another operation": RUINED.plus(traits="read_error=401", client="cookies"),
+        },
+    ),
+}
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    return tmp_path_factory.mktemp("exemptions")
+
+
+def test_each_exemption_has_an_example():
+    """The simulator cannot run a test command."""
+    covered = {each.exemption for each in EXAMPLES.values()} | {table.RESULTS_EXPIRE}
+
+    assert set(table.EXEMPTIONS) - covered == {table.FAILS_WITHOUT_FAULT}
+
+
+@pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
+def test_an_exemption_applies_and_is_printed(project, example):
+    case = example.excused
+
+    summary = case.run(project).summary
+
+    remark = example.remark.format(line=case.line_of(example.cause))
+    assert summary.verdict == "passed", report(case, summary)
+    assert any(remark in each for each in summary.remarks), report(case, summary)
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        pytest.param(case, id=f"{name}, {limit}")
+        for name, example in EXAMPLES.items()
+        for limit, case in example.beyond.items()
+    ],
+)
+def test_an_exemption_is_no_wider_than_its_cause(project, case):
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
+
+
+def test_results_that_expire_excuse_only_the_interrupted_flows(tmp_path):
+    verdict, said = verdict_and_reason(tmp_path, jobs(POLL, CRASH), "expires")
+    lasting, _ = verdict_and_reason(tmp_path, jobs(POLL, CRASH), "forgets")
+
+    assert verdict == "passed", said
+    assert "recovery of the interrupted flows `convert` on store was not checked: its res" in said
+    assert lasting == "failed"
+
+
+def test_a_healthy_run_prints_no_exemption(project):
+    case = Case(nodes=2).plus(timeline=SECOND_CRASH)
+
+    summary = case.run(project).summary
+
+    assert summary.verdict == "passed", report(case, summary)
+    assert not any("was not checked" in each for each in summary.remarks), report(case, summary)
+
+
+def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project):
+    case = replace(RUINED, length="140s", load="clients 2\n rate 2/s")
+    case = case.plus(traits="life=2", timeline="at 130s crash store.n1 for 100ms")
+
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
+    assert f"only after {case.line_of('at 130s')} had restarted n1" in summary.because
+
+
+@pytest.mark.parametrize("traits", ["breaks=all", "breaks=all error=hang", "breaks=key"])
+def test_a_failure_with_the_tag_has_a_line_of_the_plan(project, traits):
+    case = Case(traits, is_tagged=True)
+
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
+    lines = {each.line for each in summary.expectations if each.text == WORKS_AGAIN}
+    assert lines <= {case.line_of("scenario"), case.line_of("tags"), case.line_of("run traffic")}
+
+
+def test_another_node_does_not_answer_for_the_only_node_of_a_workload(project):
+    case = replace(PAIR, targets="store.n1", after='call api.read("a") on store.n2')
+
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
+    assert "on n1 still ends with 500" in summary.because

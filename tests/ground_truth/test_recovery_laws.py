@@ -1,0 +1,229 @@
+"""A failure to recover stays a failure, and a healthy system keeps passing, under four changes.
+
+Each law crosses its changes with the systems of `recovery_cases`, and draws their other settings.
+The draws are new each time, unless PLANC_SAME_EXAMPLES is set. LAW_SEED repeats those of a failure.
+"""
+
+import os
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from .families.plans import REGISTER
+from .recovery_cases import (
+    BROKEN,
+    HEALTHY,
+    SYSTEMS,
+    WORKS_AGAIN,
+    Case,
+    cluster,
+    drawn,
+    has_not_recovered,
+    report,
+)
+
+pytestmark = pytest.mark.process
+
+SAME = os.environ.get("PLANC_SAME_EXAMPLES") == "1"
+LAW_SEED = os.environ.get("LAW_SEED", "0" if SAME else str(Random().randrange(1, 10**6)))
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    return tmp_path_factory.mktemp("laws")
+
+
+@pytest.fixture
+def rng(request):
+    return Random(f"{request.node.name} {LAW_SEED}")
+
+
+def check(project, system, case, *, lacks_evidence=False):
+    summary = case.run(project).summary
+    context = f"{report(case, summary)}\nLAW_SEED={LAW_SEED}"
+    if system in HEALTHY and lacks_evidence:
+        assert summary.verdict in ("passed", "inconclusive"), context
+        assert WORKS_AGAIN not in {each.text for each in summary.expectations}, context
+    elif system in HEALTHY:
+        assert summary.verdict == "passed", context
+    elif "error=hang" in case.traits and not case.is_tagged:
+        # A backlog is silent too, so planc may withhold the verdict.
+        assert summary.verdict in ("failed", "inconclusive"), context
+    else:
+        assert has_not_recovered(summary), context
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_the_verdict_without_a_change(project, rng, system):
+    check(project, system, drawn(system, rng))
+
+
+@pytest.mark.parametrize("system", ["ruined", "only writes", "hangs", "prompt", "slow"])
+def test_a_load_that_ends_at_the_heal(project, rng, system):
+    check(project, system, replace(drawn(system, rng), length="2501ms"))
+
+
+# --- law 1: a healthy cluster with the same node names ---
+
+SIDE_LOAD = f"""
+client side over http on port http {{
+  timeout 500ms{REGISTER}  status(code) GET "/status/{{code}}"
+  quit() POST "/exit"
+}}
+workload bystanders on other {{
+  client side
+  clients 4
+  rate 10/s
+  keys 4 uniform
+  mix read 50%, write 50%
+}}
+"""
+
+
+def with_other(case, rng, traits="", service="", *, is_loaded=True):
+    """Add the cluster `other`, which has the same node names and exchanges nothing with a case."""
+    loads = rng.choice(["traffic, bystanders", "bystanders, traffic"]) if is_loaded else "traffic"
+    others = cluster("other", traits, case.nodes, service) + SIDE_LOAD
+    return replace(case, others=others, others_first=rng.random() < 0.5, workloads=loads)
+
+
+@pytest.mark.sampled(20)
+@pytest.mark.parametrize("use", ["load", "calls"])
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_a_healthy_cluster_with_the_same_node_names(project, rng, system, use):
+    case = with_other(drawn(system, rng), rng, is_loaded=use == "load")
+    if use == "calls":
+        case = case.plus(after='repeat 12 times { call side.read("traffic-1") on other.n1 }')
+
+    check(project, system, case)
+
+
+# --- law 2: a call, a fault or an expectation that concerns only another cluster ---
+
+RESTART = "at 1s crash other.n1 for 500ms"
+ELSEWHERE = {
+    # The traits of the other cluster, and what the plan gains.
+    "a call": ("", {"after": 'call side.write("a", 1) on other.n1'}),
+    "an expected 500": ("", {"after": "expect call side.status(500) on other.n1 has code == 500"}),
+    "an expected 501": (
+        "", {"after": 'expect http GET "{url(other.n1, http)}/status/501" has code == 501'}
+    ),
+    "an expected refusal": (
+        "",
+        {"after": 'crash other.n1\n expect call side.read("a") on other.n1 fails\n start other.n1'},
+    ),
+    "an expected outage": (
+        "breaks=all",
+        {
+            "timeline": "at 2s crash all of other for 500ms",
+            "after": "expect availability on bystanders after heal == 0%",
+        },
+    ),
+    "a crash": ("", {"timeline": RESTART}),
+    "a late crash": ("", {"timeline": "at 5800ms crash other.n1 for 100ms"}),
+    "a restart after the load": ("", {"after": "restart other.n1"}),
+    "a node left down": ("", {"timeline": "at 1s crash other.n1"}),
+    "a lasting partition": ("", {"timeline": "at 1s isolate other.n1"}),
+    "damaged files": (
+        "breaks=all", {"timeline": f'{RESTART}\n at 1200ms truncate "journal" of other.n1'}
+    ),
+    "failed syncs": ("breaks=all", {"timeline": "at 1s fail fsync of other.n1 for 2s"}),
+    "a full disk": ("breaks=write", {"timeline": "at 1s fill disk of other.n1 for 2s"}),
+    "an exit": ("", {"timeline": "at 3s call side.quit() on other.n1"}),
+    "a trigger that never fires": (
+        "", {"timeline": 'at 1s crash other.n1 before it writes "nothing" for 100ms'}
+    ),
+}  # fmt: skip
+IDLE = 'allow idle-faults "the other cluster is not under test"'
+
+
+@pytest.mark.sampled(30)
+@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("change", ELSEWHERE)
+def test_a_change_that_concerns_only_another_cluster(project, rng, change, system):
+    traits, lines = ELSEWHERE[change]
+    case = with_other(drawn(system, rng), rng, traits, "mortal" * (change == "an exit"))
+    # With the tag, the other cluster would have to recover too.
+    is_tagged = case.is_tagged and not (traits and system in HEALTHY)
+    case = replace(case.plus(**lines), is_tagged=is_tagged, before=IDLE)
+    # A skipped fault was not tested, and the window `after heal` is empty while a node is down.
+    is_skipped = change == "a trigger that never fires"
+    is_empty = (change, system) == ("an expected outage", "dependency left down")
+
+    check(project, system, case, lacks_evidence=is_skipped or is_empty)
+
+
+# --- law 3: another spelling of the error ---
+
+SPELLINGS = {
+    "http": "400 401 403 404 429 502 503 504 lost",
+    "redis": "ERR LOADING READONLY MISCONF OOM lost",
+    "grpc": "INTERNAL UNAVAILABLE UNKNOWN DATA_LOSS RESOURCE_EXHAUSTED PERMISSION_DENIED",
+}
+RESPELLED = [
+    (protocol, error, system)
+    for protocol, errors in SPELLINGS.items()
+    for error in errors.split()
+    for system in SYSTEMS
+    if system not in ("hangs", "prompt", "prompt on two nodes", "rate limiter")
+    # To a read, 404 says that the key is absent.
+    if not (error == "404" and system in ("only reads", "only one key"))
+    # With READONLY, a node says that it is a replica, and clients rightly move to the other one.
+    if (error, system) != ("READONLY", "only one node")
+]
+
+
+@pytest.mark.sampled(30)
+@pytest.mark.parametrize(("protocol", "error", "system"), RESPELLED)
+def test_another_spelling_of_the_error(project, rng, protocol, error, system):
+    case = drawn(system, rng).plus(traits=f"error={error}")
+
+    check(project, system, case if protocol == "http" else replace(case, protocol=protocol))
+
+
+# --- law 4: the service works for a moment after the heal ---
+
+
+def during_the_probes(rng):
+    start = rng.uniform(4, 20)
+    return f"seconds:{start:.1f}:{start + rng.uniform(0.3, 1):.1f}"
+
+
+MOMENTS = {
+    "the first requests": lambda rng: f"requests:{rng.randint(1, 4)}",
+    "the first seconds": lambda rng: f"seconds:0:{rng.uniform(0.2, 1.5):.1f}",
+    "one request in ten": lambda _: "every:10",
+    "the end of the load": lambda _: "seconds:3.3:3.6",
+    "during the probes": during_the_probes,
+}
+
+
+@pytest.mark.sampled(22)
+@pytest.mark.parametrize("system", [*BROKEN, "slow", "slow writes"])
+@pytest.mark.parametrize("moment", MOMENTS)
+def test_a_moment_in_which_the_service_works(project, rng, moment, system):
+    check(project, system, drawn(system, rng).plus(traits=f"moment={MOMENTS[moment](rng)}"))
+
+
+# --- draws that have broken a law, which a sample may leave out ---
+
+COUNTEREXAMPLES = {
+    "a key that works now and then": ("only one key", Case("breaks=key moment=every:10")),
+    "the same with the tag": ("only one key", Case("breaks=key moment=every:10", is_tagged=True)),
+    "an error that clients retry": (
+        "only reads", Case("breaks=read error=READONLY", protocol="redis", seed=925)
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("system", "case"), COUNTEREXAMPLES.values(), ids=COUNTEREXAMPLES)
+def test_a_former_counterexample(project, system, case):
+    check(project, system, case)
+
+
+def test_an_outage_is_expected_although_another_cluster_is_left_down(project, rng):
+    traits, lines = ELSEWHERE["an expected outage"]
+    case = with_other(HEALTHY["dependency left down"], rng, traits).plus(**lines)
+
+    check(project, "dependency left down", case, lacks_evidence=True)
