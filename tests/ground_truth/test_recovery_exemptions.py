@@ -21,6 +21,10 @@ ROLES = """status GET "/role" on http returns json
 FAILOVER = Case("breaks=write leads=once", nodes=2, service=ROLES, targets="leader(store)")
 QUEUE = Case(client='enqueue(v) POST "/enqueue/q" json { value: v }', mix="read 50%, enqueue 50%")
 EXPORTS = Case(client='export() POST "/export"', mix="read 40%, write 40%, export 20%")
+PAGES = Case(
+    client='page(k) GET "/page/{k}"\n  home() GET "/page"',
+    mix="read 40%, write 30%, page 30%",
+)
 MORTAL = Case(nodes=2, service="mortal", client='quit() POST "/exit"')
 EXIT = "at 3s call api.quit() on store.n2"
 EXPECTS_500 = 'expect call api.read("a") on store.{} has code == 500'
@@ -153,6 +157,19 @@ EXAMPLES = {
             "all operations": QUEUE.plus(traits="breaks=all"),
             "another operation": replace(
                 QUEUE, traits="breaks=enqueue,write", mix="read 40%, write 30%, enqueue 30%"
+            ),
+        },
+    ),
+    "finds nothing": Example(
+        table.FINDS_NOTHING,
+        PAGES.plus(traits="breaks=page error=404"),
+        "was not checked: it now finds nothing, which shows a loss only to a check of the data",
+        "",
+        {
+            "another status": PAGES.plus(traits="breaks=page"),
+            "another operation": PAGES.plus(traits="breaks=page,write page_error=404"),
+            "no arguments": replace(
+                PAGES, traits="breaks=page error=404", mix="read 40%, write 30%, home 30%"
             ),
         },
     ),

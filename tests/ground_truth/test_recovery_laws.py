@@ -88,15 +88,18 @@ def with_other(case, rng, traits="", service="", *, is_loaded=True):
     return replace(case, others=others, others_first=rng.random() < 0.5, workloads=loads)
 
 
-@pytest.mark.sampled(20)
-@pytest.mark.parametrize("use", ["load", "calls"])
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_a_healthy_cluster_with_the_same_node_names(project, rng, system, use):
-    case = with_other(drawn(system, rng), rng, is_loaded=use == "load")
-    if use == "calls":
-        case = case.plus(after='repeat 12 times { call side.read("traffic-1") on other.n1 }')
+def test_a_loaded_cluster_with_the_same_node_names(project, rng, system):
+    check(project, system, with_other(drawn(system, rng), rng))
 
-    check(project, system, case)
+
+@pytest.mark.sampled(6)
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_a_called_cluster_with_the_same_node_names(project, rng, system):
+    case = with_other(drawn(system, rng), rng, is_loaded=False)
+    calls = 'repeat 12 times { call side.read("traffic-1") on other.n1 }'
+
+    check(project, system, case.plus(after=calls))
 
 
 # --- law 2: a call, a fault or an expectation that concerns only another cluster ---

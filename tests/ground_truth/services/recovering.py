@@ -4,7 +4,7 @@ breaks   what fails after a restart or a disk error: `all`, `key`, or operations
 life     the only start of the node that is broken; the first restart begins life 2
 until    the seconds after which the outage ends by itself
 moment   when it works nevertheless: `requests:N`, `seconds:FROM:TO` or `every:N`
-error    a status, a Redis error, a gRPC code, `lost` or `hang`; `read_error` is that of reads
+error    a status, a Redis error, a gRPC code, `lost` or `hang`; `read_error` is that of `read`
 noise    errors with or without a fault: `random:PERCENT` or `every:N`
 limit    the requests that a rate limiter admits each second
 backend  what it does when its connection to BACKEND breaks: `reconnects` or `gives_up`
@@ -156,6 +156,9 @@ class Recovering(Service):
 
     async def on_enqueue(self, _, value):
         return None
+
+    async def on_page(self, _):
+        return "text"
 
     async def on_export(self, _):
         return Status(501)
