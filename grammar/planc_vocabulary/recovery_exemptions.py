@@ -115,7 +115,8 @@ RESTARTED = Exemption(
     HEALED_BY_START,
 )
 NEVER_WORKED = Exemption(
-    "An operation never worked, or the declared load breaks it without a fault.",
+    "An operation never worked, and either failed before the faults or is only refused. Or the "
+    "declared load breaks it without a fault.",
     "it never worked, or it also fails without a fault",
     Scope.OPERATION,
     _LOADS,

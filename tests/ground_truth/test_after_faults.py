@@ -127,6 +127,13 @@ def test_only_absent_data_explains_a_lasting_404(tmp_path, operation, verdict, w
     assert "not checked" not in verdict_and_reason(tmp_path, template, "healthy")[1]
 
 
+def test_an_operation_that_is_first_sent_after_a_fault_cannot_pass_with_errors(tmp_path):
+    body = "restart n1\n wait 1s\n run traffic for 2s"
+    template = plan("crashing", REGISTER, "clients 4\n rate 20/s", body)
+    check(tmp_path, template, "healthy", "passed")
+    check(tmp_path, template, "cannot_write", "inconclusive", "first sent after a fault")
+
+
 @pytest.mark.parametrize("protocol", ["redis", "tcp", "grpc", "python", "flow"])
 def test_lasting_errors_fail_in_any_protocol(tmp_path, protocol):
     template = plan("crashing", REGISTER, "clients 4\n rate 10/s", CRASH)

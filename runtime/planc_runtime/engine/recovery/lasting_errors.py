@@ -21,10 +21,14 @@ from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import WORKLOAD
+from planc_runtime.engine.state.run_notes import UNRECOVERED
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary import recovery_exemptions as table
+
+_Finding = tuple[Suspect, Verdict]
+_KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
+"""A stress run evaluates no measure, and may send an operation only after the first fault."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,8 +53,8 @@ class LastingErrors:
         outages = await self.probes.outages(everyone, self.probes.retries.default)
         for ending in endings:
             own = [each for each in outages if each.suspect.workload is ending.workload]
-            if verdict := self._verdict(ending, own) or self._before_restarts(ending):
-                record_outage(self.recorder, ending.workload, verdict)
+            if found := self._verdict(ending, own) or self._before_restarts(ending):
+                record_outage(self.recorder, *found)
 
     # --- what must work ---
 
@@ -74,8 +78,6 @@ class LastingErrors:
     def _suspects(self, ending: LoadEnding) -> Iterator[Suspect]:
         operations = list(ending.operations())
         proven = [each for each in operations if each.has_worked]
-        if not proven:
-            return  # Another remark says that no request of the load succeeded.
         works = any(not each.ends_badly for each in proven)
         found = [
             each
@@ -111,15 +113,14 @@ class LastingErrors:
 
     def _is_excused(self, suspect: Suspect, ending: LoadEnding, *, others_work: bool) -> bool:
         if excuse := self._excuse_of(suspect, ending, others_work=others_work):
-            subject = messages.subject_of(suspect.workload.on.name, [suspect.operation])
-            self._excuse(suspect.workload, excuse, subject)
+            self._excuse_operation(suspect, excuse)
         return excuse is not None
 
     def _excuse_of(
         self, suspect: Suspect, ending: LoadEnding, *, others_work: bool
     ) -> Excuse | None:
         client, name = suspect.workload.client, suspect.operation
-        if not (suspect.is_of_key or suspect.has_worked):
+        if not (suspect.is_of_key or suspect.has_worked or ending.is_untried(suspect)):
             return Excuse(table.NEVER_WORKED)
         if claim := self.exemptions.of_measures(suspect.workload, name):
             return claim
@@ -143,30 +144,48 @@ class LastingErrors:
         followers = (each for each in nodes if "leader" in each.service.roles)
         return next((e for e in followers if e.changes.get("role", 0.0) >= since), None)
 
-    def _excuse(self, workload: Workload, excuse: Excuse, subject: str) -> None:
-        if excuse.exemption in (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP):
-            self.recorder.notes.outages[workload.name] = excuse.remark(subject)
+    def _excuse_operation(self, suspect: Suspect, excuse: Excuse) -> None:
+        subject = messages.subject_of(suspect.workload.on.name, [suspect.operation])
+        self._excuse(suspect.workload, excuse, subject, suspect.operation)
+
+    def _excuse(
+        self, workload: Workload, excuse: Excuse, subject: str, operation: str | None = None
+    ) -> None:
+        if excuse.exemption in _KNOWN_TO_THE_DECLARED_RUN:
+            self.recorder.notes.outages[workload.name, operation] = excuse.remark(subject)
         if not self.recorder.has_failed:
             self.exemptions.announce(excuse, subject)
 
     # --- the verdict ---
 
-    def _verdict(self, ending: LoadEnding, outages: Sequence[Outage]) -> Verdict | None:
-        workload, healed = ending.workload, ending.healing.healed_at
-        for outage in sorted(outages, key=lambda each: each.answer is not Answer.ERROR):
-            # A node can exit while it is probed.
-            excuse = self.exemptions.of_load(workload, outage.node)
-            excuse = excuse or self.exemptions.of_reply(outage.node, outage.reply)
-            if excuse or outage.may_lack_session:
-                subject = messages.subject_of(workload.on.name, [outage.suspect.operation])
-                self._excuse(workload, excuse or Excuse(table.NO_SESSION), subject)
+    def _verdict(self, ending: LoadEnding, outages: Sequence[Outage]) -> _Finding | None:
+        def doubts(outage: Outage) -> tuple[bool, bool]:
+            return ending.is_untried(outage.suspect), outage.answer is not Answer.ERROR
+
+        healed = ending.healing.healed_at
+        for outage in sorted(outages, key=doubts):
+            suspect, is_untried = outage.suspect, ending.is_untried(outage.suspect)
+            if excuse := self._excuse_after_probes(outage, is_untried=is_untried):
+                self._excuse_operation(suspect, excuse)
                 continue
-            seconds = self.probes.retries.now() - healed
-            measured = messages.still_failing(outage, seconds, healed)
-            return self._of_outage(measured, has_errors=outage.answer is Answer.ERROR)
+            measured = messages.still_failing(outage, self.probes.retries.now() - healed, healed)
+            if is_untried:
+                # The declared run may send it earlier than the clumps of a stress run.
+                self.recorder.notes.is_partial = True
+                return suspect, messages.never_tried(measured)
+            return suspect, self._of_outage(measured, has_errors=outage.answer is Answer.ERROR)
         return None
 
-    def _before_restarts(self, ending: LoadEnding) -> Verdict | None:
+    def _excuse_after_probes(self, outage: Outage, *, is_untried: bool) -> Excuse | None:
+        if outage.may_lack_session:
+            return Excuse(table.NO_SESSION)
+        if is_untried and outage.is_refusal:
+            return Excuse(table.NEVER_WORKED)
+        # A node can exit while it is probed.
+        excuse = self.exemptions.of_load(outage.suspect.workload, outage.node)
+        return excuse or self.exemptions.of_reply(outage.node, outage.reply)
+
+    def _before_restarts(self, ending: LoadEnding) -> _Finding | None:
         """Judge the outages that a later restart has ended. Such a restart is no recovery."""
         retries, workload, excuses = self.probes.retries, ending.workload, []
         for suspect in ending.operations():
@@ -181,7 +200,7 @@ class LastingErrors:
                         f"`{suspect.operation}` still ended with {outage.last.error}; it worked "
                         f"again only after {excuse.line} had restarted {excuse.node}"
                     )
-                    return self._of_outage(measured, has_errors=outage.has_errors)
+                    return suspect, self._of_outage(measured, has_errors=outage.has_errors)
                 excuses.append(excuse)
         for excuse in excuses[:1]:
             self._excuse(workload, excuse, f"{workload.on.name} from an earlier fault")
@@ -198,6 +217,6 @@ def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:
     return not name or any(each.name == name for each in nodes)
 
 
-def record_outage(recorder: Recorder, workload: Workload, verdict: Verdict) -> None:
-    verdict.data[WORKLOAD] = workload.name
+def record_outage(recorder: Recorder, suspect: Suspect, verdict: Verdict) -> None:
+    verdict.data[UNRECOVERED] = [suspect.workload.name, suspect.operation]
     recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)

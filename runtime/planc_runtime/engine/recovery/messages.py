@@ -51,6 +51,12 @@ def lasting_silence(measured: str) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, measured, _WANTED, [_IF_SLOW], kind=ResultKind.NOT_SERVING)
 
 
+def never_tried(measured: str) -> Verdict:
+    measured += "; it was first sent after a fault, so it may never have worked"
+    advice = "inject the first fault later, or give the operation a larger share of the `mix`"
+    return Verdict(Result.INCONCLUSIVE, measured, _WANTED, [advice], kind=ResultKind.NOT_SERVING)
+
+
 def tagged_outage(measured: str, nodes: Iterable[ClusterNode]) -> Verdict:
     """A hunt keeps no log beside a finding, so the verdict quotes their ends."""
     logs = ((node.display_name, excerpt(node.save_log())) for node in nodes)

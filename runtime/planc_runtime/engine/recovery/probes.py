@@ -15,6 +15,7 @@ from planc_runtime.engine.recovery.retries import Retries, Schedule
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.recovery.suspects import Suspect
 from planc_runtime.engine.recovery.tolerance import FEWEST
+from planc_runtime.engine.state.failed_steps import is_refusal
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES
 from planc_vocabulary.additions import Added
@@ -43,6 +44,10 @@ class Outage:
         """Whether the load's clients have cookies that no login of the plan gives a new client."""
         client = self.suspect.workload.client
         return is_unauthorized(self.reply) and client.cookies and client.token is None
+
+    @property
+    def is_refusal(self) -> bool:
+        return is_refusal(self.reply.reply_class, self.reply.fields.get("status"))
 
     @property
     def ending(self) -> str:

@@ -42,15 +42,19 @@ class StuckLoads:
         if self.recorder.summary.run is not Run.STRESS:
             for each in suspects:
                 subject = messages.subject_of(each.workload.on.name, [each.operation])
-                notes.outages.setdefault(each.workload.name, Excuse(NEVER_WORKED).remark(subject))
+                notes.outages.setdefault(
+                    (each.workload.name, each.operation), Excuse(NEVER_WORKED).remark(subject)
+                )
             return
         if self.recorder.has_failed:
             return
         began = retries.now()
         outages = await self.probes.outages(suspects, retries.default, counts=_is_stuck)
-        for workload, outage in {e.suspect.workload: e for e in reversed(outages)}.items():
+        for outage in {e.suspect.workload: e for e in reversed(outages)}.values():
             notes.is_partial = True
-            record_outage(self.recorder, workload, messages.stuck(outage, retries.now() - began))
+            record_outage(
+                self.recorder, outage.suspect, messages.stuck(outage, retries.now() - began)
+            )
 
     def _suspects(self, workload: Workload) -> Iterator[Suspect]:
         """Yield a late request of each kind that got no service."""

@@ -124,6 +124,10 @@ class LoadEnding:
                         self.workload, whole.operation, [node], sent, tolerance, is_of_node=True
                     )
 
+    def is_untried(self, suspect: Suspect) -> bool:
+        """Return whether an operation has never worked, and was never sent without a fault."""
+        return not (suspect.is_of_key or suspect.has_worked or self._before(suspect.requests))
+
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""
         last = suspect.requests[-MOST:]

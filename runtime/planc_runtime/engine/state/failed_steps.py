@@ -12,6 +12,11 @@ _OF_THE_REQUEST = (*range(400, 500), 501, "UNAUTHENTICATED", "UNIMPLEMENTED", "R
 """The statuses that a healthy service gives to one request or one client."""
 
 
+def is_refusal(found: ReplyClass, status: object) -> bool:
+    """Return whether a healthy service may reply so to every request of some kind."""
+    return found in REFUSED or status in _OF_THE_REQUEST
+
+
 @dataclass(frozen=True, slots=True)
 class StepEnding:
     location: SourceLocation
@@ -23,7 +28,7 @@ class StepEnding:
 
     @property
     def shows_outage(self) -> bool:
-        return self.reply_class not in REFUSED and self.status not in _OF_THE_REQUEST
+        return not is_refusal(self.reply_class, self.status)
 
 
 @dataclass(slots=True)

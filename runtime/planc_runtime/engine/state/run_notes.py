@@ -8,8 +8,8 @@ from enum import Enum, auto
 
 from planc_runtime.results.verdict_rule import Ending
 
-WORKLOAD = "workload"
-"""The entry of a verdict's data with the workload that has not recovered."""
+UNRECOVERED = "unrecovered"
+"""The entry of a verdict's data with the workload and the operation that do not work again."""
 
 
 class Claim(Enum):
@@ -36,9 +36,9 @@ class RunNotes:
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
-    outages: dict[str, str] = field(default_factory=dict)
-    """The workloads that the plan expects to end in an outage, or whose declared load causes one.
-    Each has the remark that says so.
+    outages: dict[tuple[str, str | None], str] = field(default_factory=dict)
+    """The remark for each workload and operation that the plan expects to end in an outage, or
+    that fails without a fault. The operation None stands for all.
     """
     began_with_data: bool = False
     is_running_system: bool = False

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.engine.state.run_notes import WORKLOAD, RunNotes
+from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
 from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.verdicts.reach import OVERLAPS
@@ -93,18 +93,16 @@ def _without_expected_outages(
     stress: FinishedRun, declared: FinishedRun
 ) -> tuple[FinishedRun, FinishedRun]:
     """Drop the outages that only the declared run can know to be exempt, and say so."""
-    outages = declared.notes.outages
-    exempt = [
-        each
-        for each in stress.summary.expectations
-        if each.kind is ResultKind.NOT_SERVING and each.data.get(WORKLOAD) in outages
-    ]
+    outages, exempt, remarks = declared.notes.outages, [], []
+    for each in (e for e in stress.summary.expectations if UNRECOVERED in e.data):
+        workload, operation = each.data[UNRECOVERED]
+        if remark := outages.get((workload, None)) or outages.get((workload, operation)):
+            exempt.append(each)
+            remarks.append(remark)
 
     def remarked(run: FinishedRun) -> FinishedRun:
-        remarks = dict.fromkeys(
-            [*run.summary.remarks, *(outages[e.data[WORKLOAD]] for e in exempt)]
-        )
-        return replace(run, summary=run.summary.model_copy(update={"remarks": list(remarks)}))
+        merged = list(dict.fromkeys([*run.summary.remarks, *remarks]))
+        return replace(run, summary=run.summary.model_copy(update={"remarks": merged}))
 
     return (
         (remarked(_without(exempt, stress)), remarked(declared)) if exempt else (stress, declared)

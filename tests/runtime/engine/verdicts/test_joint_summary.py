@@ -5,7 +5,7 @@ from itertools import product
 
 import pytest
 
-from planc_runtime.engine.state.run_notes import WORKLOAD, RunNotes
+from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
@@ -19,10 +19,11 @@ def finished(run: Run, result: Result, kind: ResultKind, workload: str = "load")
     summary = ScenarioSummary(plan="a", source="a.plan", title="a", test="test_a", run=run, wall=1)
     summary.killed_nodes, summary.remarks = [run.value], ["a remark"]
     summary.expectations = [ExpectationSummary(line="a.plan:1", text="a", result=result, kind=kind)]
-    summary.expectations[0].data[WORKLOAD] = workload
+    if kind is ResultKind.NOT_SERVING:
+        summary.expectations[0].data[UNRECOVERED] = [workload, "read"]
     set_verdict(summary, Ending.COMPLETED, "")
     errors = Counter(["500"] if run is Run.STRESS else [])
-    outages = {"load": "line 3 expects an outage"} if run is Run.DECLARED else {}
+    outages = {("load", None): "line 3 expects an outage"} if run is Run.DECLARED else {}
     return FinishedRun(summary, RunNotes(errors=errors, outages=outages))
 
 
