@@ -74,6 +74,8 @@ class MeasureDefinition:
     """Whether typical limits are in milliseconds."""
     of_outages: bool = False
     """Whether it measures outages, which may last from the end of the load until the heal."""
+    of_data: bool = False
+    """Whether it measures the age of data, so that no upper bound means data that stayed old."""
     needs_shared_history: bool = False
     """Whether it also needs the operations of other workloads on the same keys."""
     gauge: str = ""
@@ -150,7 +152,7 @@ MEASURES: dict[str, MeasureDefinition] = {
             "the time since the value that a read returned was overwritten",
             controls=MeasureControls(("stale-reads",)),
             examples=("max staleness of read outside faults < 500ms",),
-            better="lower", needs_shared_history=True, function="staleness",
+            better="lower", of_data=True, needs_shared_history=True, function="staleness",
         ),
         MeasureDefinition(
             "delivery latency", with_statistics("delivery latency"), "duration",

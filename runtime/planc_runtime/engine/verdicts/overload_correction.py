@@ -32,6 +32,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import ResultKind
 
 DISCOUNT = 0.999
@@ -187,7 +188,7 @@ class OverloadCheck:
 
     def _is_more_than_slow(self, failure: Verdict, check: Check, measure: str) -> bool:
         """Return whether missing data or prompt errors cause a failure by themselves."""
-        if measure == "staleness":
+        if measure in MEASURES_BY_LABEL and MEASURES_BY_LABEL[measure].of_data:
             is_still_stale = failure.data.get("bounds", (0.0, 0.0))[1] is None
             corrected = _LostTimeCorrection(self.overload)
             return is_still_stale and check(corrected).result is Result.FAILED
