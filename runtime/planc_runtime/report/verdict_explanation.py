@@ -84,7 +84,10 @@ def _passed(summary: ScenarioSummary) -> Explanation:
     operations = sum(load.operations for load in summary.workloads)
     measured = "all of them held" if number > 1 else "it held" if number else "every step did"
     if operations:
-        measured += f", over {_count(operations, 'operation')}"
+        # The operations of a load are no steps, and many of them may have failed.
+        measured += (
+            f"{', over' if number else '; the loads sent'} {_count(operations, 'operation')}"
+        )
     return Explanation(expected, measured, _faults_in_short(summary))
 
 

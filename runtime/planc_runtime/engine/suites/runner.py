@@ -169,7 +169,7 @@ class SuiteRunner:
             total = plural(len(self.executions), "execution")
             self.recorder.summary.remarks.append(
                 f"{self.name} failed in {len(failed)} of {total} "
-                f"under faults, which counts only in a `run` without a duration: "
+                f"during or after faults; as load, only its recovery is judged: "
                 f"{failed[0].describe(failed[0].failed)}"
             )
 
