@@ -13,7 +13,6 @@ from importlib.metadata import entry_points
 from typing import cast
 
 from planc_runtime.clients.balanced_routing import balanced_connection
-from planc_runtime.clients.flow_connection import FlowConnection
 from planc_runtime.clients.homing import Homing
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.routing import RoutedConnection
@@ -50,6 +49,8 @@ def connect(
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):
+        from planc_runtime.clients.flow_connection import FlowConnection
+
         return FlowConnection(spec, connection, clock, endpoints[0].cluster_tag)
     return connection
 

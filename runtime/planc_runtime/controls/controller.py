@@ -9,11 +9,10 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.clients.spec import ClientSpec
-from planc_runtime.controls.conditional_controls import provoked_conditions, with_conditions
 from planc_runtime.controls.controls_for_conditions import CallLog, LoggedCall
 from planc_runtime.controls.controls_for_properties import Derivation, property_of
 from planc_runtime.controls.defects.base import Defect
@@ -24,7 +23,6 @@ from planc_runtime.controls.interception import (
     Request,
     intercepted_http,
 )
-from planc_runtime.controls.result_records import Check, control_record, survey_record
 from planc_runtime.controls.run_interface import ControlledNode, Invariant, Run
 from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.windows import Window
@@ -37,6 +35,9 @@ from planc_runtime.plan.expr import subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.controls.argument_parser import RECORD, parse_control
 from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
+
+if TYPE_CHECKING:
+    from planc_runtime.controls.result_records import Check
 
 Exchange = Callable[[], Awaitable[dict[str, Any]]]
 
@@ -193,6 +194,8 @@ class Controller:
             self._record(self._run.line(location).number, expectation, window)
 
     def _record(self, line: int, expectation: Any, window: Window | None) -> None:
+        from planc_runtime.controls.result_records import Check
+
         run, defect = self._run, self._defect
         measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
         requirements = Derivation(run, self._log, line, measured).of(expectation, window)
@@ -208,7 +211,14 @@ class Controller:
         if not self._enabled:
             return
         summary, defect = self._run.summary, self._defect
+        from planc_runtime.controls.result_records import control_record, survey_record
+
         if defect is None:
+            from planc_runtime.controls.conditional_controls import (
+                provoked_conditions,
+                with_conditions,
+            )
+
             provoked = provoked_conditions(self._run)
             checks = [
                 replace(each, requirements=with_conditions(each.requirements, provoked))

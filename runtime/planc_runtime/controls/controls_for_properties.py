@@ -10,7 +10,6 @@ from typing import Any
 
 from planc_runtime.checkers import STREAM_PROPERTIES
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
-from planc_runtime.controls.controls_for_cross_service import cross_service_requirements
 from planc_runtime.controls.controls_for_flows import FlowCheck, flow_requirements
 from planc_runtime.controls.controls_for_invariants import InvariantCheck, invariant_requirements
 from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
@@ -77,6 +76,10 @@ class Derivation:
             case NotSlower(measure=Measure() as measure):
                 return self._baseline(measure, expectation.by, window)
             case Appears() | Agrees():
+                from planc_runtime.controls.controls_for_cross_service import (
+                    cross_service_requirements,
+                )
+
                 return cross_service_requirements(expectation, self._run)
             case IllegalRefused():
                 lines = self._calls.explorations

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cache
 from typing import Any
 
 from planc_runtime.detection_power.anomaly_generators.counters import lost_counts, wrong_counts
@@ -26,26 +27,10 @@ from planc_runtime.detection_power.anomaly_generators.responses import (
     swapped_on_one_object,
     swapped_responses,
 )
-from planc_runtime.detection_power.anomaly_generators.sessions import (
-    earlier_reads_unseen,
-    earlier_writes_unseen,
-    own_writes_unseen,
-    reads_that_go_back,
-    reads_undone,
-)
 from planc_runtime.detection_power.anomaly_generators.sets import (
     missing_at_the_end,
     missing_elements,
     missing_in_last_reads,
-)
-from planc_runtime.detection_power.anomaly_generators.transactions import (
-    dirty_reads,
-    garbage_reads,
-    stale_snapshots,
-)
-from planc_runtime.detection_power.anomaly_generators.watches import (
-    disordered_events,
-    missing_events,
 )
 from planc_runtime.detection_power.anomaly_types import AnomalyGenerator
 from planc_runtime.history import History
@@ -72,11 +57,6 @@ _RESPONSE_SWAPPING = InjectionMethod(
     "responses depend on earlier operations",
 )
 _SESSIONS = "no client read a key that it had used before. Run more operations per key and client"
-_SNAPSHOTS = InjectionMethod(
-    (stale_snapshots,),
-    "every older result of a read would also have been valid. Use transactions that read the "
-    "keys they write, or several keys at once, and run more of them per key",
-)
 _DELIVERED = "no message was delivered after it was acknowledged. Send more messages, or run longer"
 _METHODS: Mapping[str, InjectionMethod] = {
     "linearizable": InjectionMethod(
@@ -85,32 +65,6 @@ _METHODS: Mapping[str, InjectionMethod] = {
         "operations per key",
         (swapped_on_one_object,),
     ),
-    "sequential": InjectionMethod(
-        (reads_that_go_back, *_OBJECTS[1:]), _SESSIONS, (swapped_on_one_object,)
-    ),
-    "read-uncommitted": InjectionMethod(
-        (garbage_reads,), "no transaction read anything. Add reads"
-    ),
-    "read-committed": InjectionMethod(
-        (dirty_reads,),
-        "no transaction read what another one had written. Run more transactions per key",
-    ),
-    **dict.fromkeys(
-        (
-            "read-atomic",
-            "snapshot-isolated",
-            "strong-snapshot-isolated",
-            "repeatable-read",
-            "serializable",
-            "session-serializable",
-            "strict-serializable",
-        ),
-        _SNAPSHOTS,
-    ),
-    "read-your-writes": InjectionMethod((own_writes_unseen,), _SESSIONS),
-    "monotonic-reads": InjectionMethod((reads_undone,), _SESSIONS),
-    "monotonic-writes": InjectionMethod((earlier_writes_unseen,), _SESSIONS),
-    "writes-follow-reads": InjectionMethod((earlier_reads_unseen,), _SESSIONS),
     "at-least-once": InjectionMethod((lost_messages,), _DELIVERED, early=False),
     "exactly-once": InjectionMethod((lost_messages, repeated_messages), _DELIVERED, early=False),
     "queue-total": InjectionMethod((lost_messages, repeated_messages), _DELIVERED, early=False),
@@ -144,14 +98,6 @@ _METHODS: Mapping[str, InjectionMethod] = {
         (repeated_tokens, late_writes),
         "no two operations had tokens to compare. Acquire each lock more often",
     ),
-    "watch-ordered": InjectionMethod(
-        (disordered_events,),
-        "no watcher received two changes of a key. Run more writes per key",
-    ),
-    "watch-complete": InjectionMethod(
-        (disordered_events, missing_events),
-        "no watcher received two changes of a key. Run more writes per key",
-    ),
     "replicas-equal": InjectionMethod(
         (replicas_behind,),
         "no key that held a value was read on two nodes. Make sure that some writes are "
@@ -167,6 +113,69 @@ _METHODS: Mapping[str, InjectionMethod] = {
 }
 
 
+@cache
+def _rarer_methods() -> Mapping[str, InjectionMethod]:
+    """Their generators import the checkers of sessions and transactions, which few runs need."""
+    from planc_runtime.detection_power.anomaly_generators.sessions import (
+        earlier_reads_unseen,
+        earlier_writes_unseen,
+        own_writes_unseen,
+        reads_that_go_back,
+        reads_undone,
+    )
+    from planc_runtime.detection_power.anomaly_generators.transactions import (
+        dirty_reads,
+        garbage_reads,
+        stale_snapshots,
+    )
+    from planc_runtime.detection_power.anomaly_generators.watches import (
+        disordered_events,
+        missing_events,
+    )
+
+    snapshots = InjectionMethod(
+        (stale_snapshots,),
+        "every older result of a read would also have been valid. Use transactions that read the "
+        "keys they write, or several keys at once, and run more of them per key",
+    )
+    return {
+        "sequential": InjectionMethod(
+            (reads_that_go_back, *_OBJECTS[1:]), _SESSIONS, (swapped_on_one_object,)
+        ),
+        "read-uncommitted": InjectionMethod(
+            (garbage_reads,), "no transaction read anything. Add reads"
+        ),
+        "read-committed": InjectionMethod(
+            (dirty_reads,),
+            "no transaction read what another one had written. Run more transactions per key",
+        ),
+        **dict.fromkeys(
+            (
+                "read-atomic",
+                "snapshot-isolated",
+                "strong-snapshot-isolated",
+                "repeatable-read",
+                "serializable",
+                "session-serializable",
+                "strict-serializable",
+            ),
+            snapshots,
+        ),
+        "read-your-writes": InjectionMethod((own_writes_unseen,), _SESSIONS),
+        "monotonic-reads": InjectionMethod((reads_undone,), _SESSIONS),
+        "monotonic-writes": InjectionMethod((earlier_writes_unseen,), _SESSIONS),
+        "writes-follow-reads": InjectionMethod((earlier_reads_unseen,), _SESSIONS),
+        "watch-ordered": InjectionMethod(
+            (disordered_events,),
+            "no watcher received two changes of a key. Run more writes per key",
+        ),
+        "watch-complete": InjectionMethod(
+            (disordered_events, missing_events),
+            "no watcher received two changes of a key. Run more writes per key",
+        ),
+    }
+
+
 def method_of(name: str, history: History, options: Mapping[str, Any]) -> InjectionMethod | None:
     """Return the injection method for a property, or None if the property is not built in."""
     model = options.get("model")
@@ -174,7 +183,7 @@ def method_of(name: str, history: History, options: Mapping[str, Any]) -> Inject
         callable(model) or _is_stack_history(history, model)
     ):
         return _RESPONSE_SWAPPING
-    return _METHODS.get(name)
+    return _METHODS.get(name) or _rarer_methods().get(name)
 
 
 def _is_stack_history(history: History, model: Any) -> bool:

@@ -22,7 +22,6 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.single_run import run_once
 from planc_runtime.engine.state.version_switches import is_at_least
-from planc_runtime.engine.summary.failure_message import ScenarioFailed
 from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
@@ -151,4 +150,6 @@ def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -
     if summary.verdict is ScenarioVerdict.SKIPPED:
         raise NotSupported(summary.backend, summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:
+        from planc_runtime.engine.summary.failure_message import ScenarioFailed
+
         raise ScenarioFailed(summary)

@@ -9,7 +9,6 @@ from typing import Any, Protocol
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
-from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.scope import Missing, Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 
@@ -188,6 +187,8 @@ class MatchesSchema(Expr):
         return not self.problems(scope)
 
     def problems(self, scope: Scope) -> list[str]:
+        from planc_runtime.plan.schema import mismatches
+
         return list(mismatches(value_of(self.subject, scope), value_of(self.schema, scope)))
 
     def describe(self) -> str:

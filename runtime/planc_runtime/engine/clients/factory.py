@@ -10,11 +10,9 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.credentials import command_of, environment_of
-from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
-from planc_runtime.engine.clients.earlier_data import EarlierData
 from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
@@ -64,6 +62,8 @@ from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.clients.hang_ups import HangUps
+    from planc_runtime.clients.http_auth import Login
+    from planc_runtime.engine.clients.earlier_data import EarlierData
 
 _REFUSAL_WAIT = 0.25
 """Many servers write the body of a response just after its head."""
@@ -151,6 +151,8 @@ class ClientFactory:
 
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None:
+            from planc_runtime.clients.http_auth import TokenAuthTransport
+
             return partial(TokenAuthTransport, login=self._login(client, host))
         served = (
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
@@ -163,6 +165,8 @@ class ClientFactory:
 
     def _login(self, client: Client, host: str | None) -> Login:
         """Bind the call that obtains a client's token."""
+        from planc_runtime.clients.http_auth import Login
+
         token, scope = client.token, self.context.scope()
         assert token is not None
         login = token.client.operations[token.operation]

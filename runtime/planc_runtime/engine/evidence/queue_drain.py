@@ -14,7 +14,6 @@ from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE, retries
-from planc_runtime.engine.evidence.interrupted_takes import are_accounted_for
 from planc_runtime.engine.loads.key_reservation_policy import operation_of
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -66,6 +65,8 @@ class QueueDrain:
                 await self._dequeue_all(consumer, consumer.endpoints, set(queue.takes), deadline)
         if not any(queue.missing() for queue, _ in self._queues()):
             return
+        from planc_runtime.engine.evidence.interrupted_takes import are_accounted_for
+
         if are_accounted_for(self.oplog.history, self.faults.at_steps()):
             return
         # A message may be delayed, wait for its redelivery, or be on another node.

@@ -19,8 +19,6 @@ from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import GeneratorSpec
-from planc_runtime.plan.schema import Schema
-from planc_vocabulary.json_schema import DRAFT
 
 
 def generator_request(
@@ -32,7 +30,11 @@ def generator_request(
             "python": described.by,
             "folders": [str(each) for each in user_code.folders(folder)],
         }
+    from planc_runtime.plan.schema import Schema
+
     schema = Schema(deep_value(described.by, context.scope()))
+    from planc_vocabulary.json_schema import DRAFT
+
     return {described.form: {"$schema": DRAFT, **schema.top}}
 
 

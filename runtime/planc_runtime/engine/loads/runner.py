@@ -27,7 +27,6 @@ from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
-from planc_runtime.engine.loads.rival_flows import disturbed_flows
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
@@ -124,6 +123,8 @@ class LoadRunner:
         workloads: Sequence[Workload],
         operations: list[Operation],
     ) -> list[Operation]:
+        from planc_runtime.engine.loads.rival_flows import disturbed_flows
+
         disturbed, notes = (
             disturbed_flows(workload, name, workloads, operations),
             self.recorder.notes,

@@ -6,9 +6,6 @@ import os
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.checkers.log_backtraces import last_message, shorten_backtraces
-from planc_runtime.checkers.log_exception_parser import fatal_exception
-
 TAIL = 11
 """The number of lines that are shown. With their heading, they fit the terminal's evidence."""
 _SEARCHED_LINES = 50_000
@@ -45,6 +42,9 @@ class LogEnd(NamedTuple):
 
 def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
     """Read the end of a log after an offset. Locations are relative to the project's `root`."""
+    from planc_runtime.checkers.log_backtraces import last_message, shorten_backtraces
+    from planc_runtime.checkers.log_exception_parser import fatal_exception
+
     lines = last_lines(log, _SEARCHED_LINES, start)
     message = last_message(lines)
     if len(message) > _MAX_REASON:
@@ -54,4 +54,6 @@ def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
 
 def excerpt(log: Path) -> list[str]:
     """Return the last lines of a log, with backtraces shortened."""
+    from planc_runtime.checkers.log_backtraces import shorten_backtraces
+
     return shorten_backtraces(last_lines(log, _SEARCHED_LINES))[-TAIL:]

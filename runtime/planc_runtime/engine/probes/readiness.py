@@ -16,7 +16,6 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
-from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -338,6 +337,8 @@ def _require(condition: object, scope: Scope, response: str) -> None:
 async def _probe_grpc(
     node: ClusterNode, ready: Ready, request: ProtocolRequest, scope: Scope
 ) -> None:
+    from planc_runtime.engine.probes import grpc_probe
+
     try:
         names = await grpc_probe.call_node(node, request, scope, 1.0)
     except ProbeFailed as failure:

@@ -14,7 +14,6 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
-from planc_runtime.engine.probes import grpc_probe
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
 from planc_runtime.engine.probes.prepared_status import UNUSUAL, PreparedStatus
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -66,6 +65,8 @@ class StatusProbe:
         scope = self._scope(node)
         match declared.request:
             case ProtocolRequest() as request:
+                from planc_runtime.engine.probes import grpc_probe
+
                 names = await grpc_probe.call_node(node, request, scope, STATUS_TIMEOUT)
                 if declared.returns is None:
                     return names.get("message")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from importlib.metadata import EntryPoint, entry_points
 
 from planc_runtime.backends.catalog import BUILT_IN, GROUP, built_in_class
-from planc_runtime.backends.legacy_plugin_adapter import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
 from planc_vocabulary.platform_support import remedy, unsupported_reason
@@ -22,6 +21,8 @@ def find_backend(name: str) -> Backend:
     if name not in points:
         known = ", ".join(sorted({*BUILT_IN, *points}))
         raise CannotRun(f"there is no backend {name!r}", help=f"there are: {known}")
+    from planc_runtime.backends.legacy_plugin_adapter import adapt
+
     return adapt(_load_plugin(points[name]))
 
 

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.clients.connect import connect
-from planc_runtime.engine.clients.earlier_data import EarlierData, keyless_verbs
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -40,6 +39,8 @@ class EarlierDataReader:
             each.key_name for each in loads if each.name in self.config.declaration.facts.workloads
         }
         loads = [each for each in loads if each.key_name in used]
+        from planc_runtime.engine.clients.earlier_data import EarlierData, keyless_verbs
+
         verbs = {verb for each in loads for verb in keyless_verbs(each.client).values()}
         if verbs <= {"read"}:
             return  # Nothing changes this data, so the plan is interested in what it holds.
@@ -54,6 +55,8 @@ class EarlierDataReader:
                 self.oplog.is_watched = True
 
     async def _initial(self, client: Client, cluster: str) -> Any:
+        from planc_runtime.engine.clients.earlier_data import keyless_verbs
+
         reads = (name for name, verb in keyless_verbs(client).items() if verb == "read")
         name = next((each for each in reads if not client.operations[each].parameters), None)
         if name is None:

@@ -31,7 +31,6 @@ from planc_runtime.engine.startup.container_rendering import render_container
 from planc_runtime.engine.startup.copied_file_reader import copies_of
 from planc_runtime.engine.startup.image_preparation import prepare_images
 from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
-from planc_runtime.engine.startup.run_as_user import as_user
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.errors import NotSupported
@@ -271,4 +270,6 @@ def with_user(
     uses_this_host = traits_of(world.name).local_programs and not runs_from_image(service, world)
     if argv is None or service.user is None or not uses_this_host:
         return argv
+    from planc_runtime.engine.startup.run_as_user import as_user
+
     return as_user(render_template(service.user, scope), argv, node.placement.data, node.files)

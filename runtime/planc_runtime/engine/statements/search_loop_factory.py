@@ -13,8 +13,6 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
-from planc_runtime.engine.statements.capacity_search import LargestSearch
-from planc_runtime.engine.statements.property_test_loop import Trials
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons
 from planc_runtime.interfaces.backend import World
@@ -52,6 +50,8 @@ class Searches:
     def find_largest(
         self, location: SourceLocation, name: str, values: Any, unit: str
     ) -> AsyncIterator[Expr]:
+        from planc_runtime.engine.statements.capacity_search import LargestSearch
+
         return LargestSearch(
             self._context,
             self._recorder,
@@ -74,6 +74,8 @@ class Searches:
         unlike: Any,
         python: str | None,
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
+        from planc_runtime.engine.statements.property_test_loop import Trials
+
         scope = self._context.scope()
         wanted: dict[str, Any] = {
             "seed": self._config.seed,

@@ -17,9 +17,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.summary.early_endings import record_skip
-from planc_runtime.engine.summary.expected_exits import describe_expected_exits
 from planc_runtime.engine.summary.verdict_text import explain_results, refusal
-from planc_runtime.engine.summary.violation_log_lines import lines_near
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
 from planc_runtime.engine.verdicts.load_errors import (
@@ -166,6 +164,8 @@ class ScenarioOutcome:
         for failure in [each for each in failed if each.kind is not ResultKind.UNEXPECTED_EXIT][
             :_EXPLAINED
         ]:
+            from planc_runtime.engine.summary.violation_log_lines import lines_near
+
             failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
 
     @property
@@ -200,6 +200,8 @@ class ScenarioOutcome:
         summary = self.recorder.summary
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
             shown = "\n".join(map(str, failure_rows(summary)))
+            from planc_runtime.engine.summary.expected_exits import describe_expected_exits
+
             for text in describe_expected_exits(self.exits.all, shown):
                 summary.because += f"\n{text}"
 

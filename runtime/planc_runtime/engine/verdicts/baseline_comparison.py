@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
+from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Measurement, Part, counted, measure_part, sampled, show
 from planc_runtime.checkers.measures.baseline_comparison import (
@@ -36,7 +37,6 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs, store_for
 from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, timeline_of
 from planc_runtime.history.http_not_found import with_absences
@@ -48,6 +48,9 @@ from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expectations import Measure, NotSlower
 from planc_runtime.plan.expr import value_of
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 
 RESULT = {
     Answer.NO_WORSE: Result.PASSED,
@@ -137,6 +140,8 @@ class Baselines:
     def _against_stored_runs(
         self, comparison: Comparison, after: Part, text: str, caveat: str
     ) -> Verdict:
+        from planc_runtime.engine.verdicts.baseline_store import Runs, store_for
+
         store = store_for(self.config, self.world, self.recorder, text)
         runs = store.read()
         sizing = block_length([after.size], comparison.min_operations)

@@ -28,7 +28,6 @@ from planc_runtime.engine.verdicts.log_checks import LogChecks
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
 from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.reach import OverlapCheck
-from planc_runtime.engine.verdicts.window_evidence_checks import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.call_results import per_node
@@ -108,6 +107,8 @@ class ExpectationEvaluator:
         check_now = partial(self._condition, expectation)
         if window is None:
             return await check_now()
+        from planc_runtime.engine.verdicts.window_evidence_checks import condition_in_window
+
         return await condition_in_window(
             expectation, window, self.context, self.oplog, self.phases, check_now
         )

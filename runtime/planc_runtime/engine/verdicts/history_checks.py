@@ -9,10 +9,8 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.engine.evidence.convergence_retries import Convergence, retries
 from planc_runtime.engine.evidence.final_reads import FinalReads
-from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.nodes.cluster_links import lone_nodes
 from planc_runtime.engine.nodes.topology import Topology
@@ -40,7 +38,6 @@ from planc_runtime.engine.verdicts.lock_lease_annotation import (
     with_lease_hint,
     with_leases,
 )
-from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -110,6 +107,8 @@ class HistoryChecks:
             await self.queue_drain.drain()
         verdict = await self.convergence.converged(check) if reads_finals else check()
         if prop in OF_MESSAGES:
+            from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
+
             verdict = unless_interrupted(verdict, self._history(wanted), self.faults.at_steps())
         passed = prop == "linearizable" and verdict.result is Result.PASSED
         deleted = any(
@@ -138,6 +137,8 @@ class HistoryChecks:
         # Calls before and after the load belong to a window as well.
         timeline = self.phases.whole_run()
         try:
+            from planc_runtime.checkers.windowed_history import windowed
+
             history = windowed(
                 full_history, timeline, window, prop, own_model=_has_own_model(wanted)
             )
@@ -148,6 +149,8 @@ class HistoryChecks:
         verdict = await self._run_checker(wanted, history)
         if verdict.result is Result.FAILED:
             verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])
+        from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
+
         return unless_silent(verdict, full_history, window, self.phases)
 
     def _history(self, wanted: HistoryIs) -> History:

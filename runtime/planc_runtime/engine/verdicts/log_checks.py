@@ -9,7 +9,6 @@ from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.checkers.log_patterns import Log, no_line_matches
-from planc_runtime.checkers.reached_log_markers import was_reached
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -77,6 +76,8 @@ class LogChecks:
             spans = _spans(wanted.window or window, timeline)
         except (Missing, KeyError) as missing:
             return Verdict(Result.INCONCLUSIVE, _reason(missing), wanted.describe())
+        from planc_runtime.checkers.reached_log_markers import was_reached
+
         return was_reached(
             name,
             self._logs(nodes),

@@ -20,8 +20,6 @@ from planc_runtime.checkers.linearizable.unique_values.register import (
     check_unique_values,
     find_unwritten_value,
 )
-from planc_runtime.checkers.linearizable.unique_values.set_element import check_element
-from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
 
 
 def check_without_search(
@@ -39,8 +37,12 @@ def check_without_search(
         case Queue():
             return check_unique_messages(name, calls)
         case Stack():
+            from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
+
             return check_unique_pushes(name, calls)
         case Element():
+            from planc_runtime.checkers.linearizable.unique_values.set_element import check_element
+
             return check_element(name, calls)
         case Set():
             return check_growing_set(name, calls)
