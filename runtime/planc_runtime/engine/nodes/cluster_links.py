@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.interfaces.backend import ObservesCalls
 
 
+def observed_calls(topology: Topology) -> list[tuple[ClusterNode, ClusterNode]] | None:
+    """Return each pair of nodes of which the first has called the second, or None if unknown."""
+    calls = topology.world.calls() if isinstance(topology.world, ObservesCalls) else None
+    if calls is None:
+        return None
+    nodes = {each.machine: each for each in topology.nodes()}
+    return [(nodes[a], nodes[b]) for a, b in calls if a in nodes and b in nodes]
+
+
 def cluster_links(topology: Topology) -> set[tuple[str, str]]:
     """Return each pair of clusters of which the first uses the second."""
-    clusters = {node.machine: node.cluster for node in topology.nodes()}
-    calls = topology.world.calls() if isinstance(topology.world, ObservesCalls) else ()
-    seen = {(clusters[a], clusters[b]) for a, b in calls or () if a in clusters and b in clusters}
+    seen = {(a.cluster, b.cluster) for a, b in observed_calls(topology) or ()}
     return topology.dependencies | seen
 
 
@@ -19,8 +27,7 @@ def lone_nodes(topology: Topology) -> list[str]:
 
     Such a node is the only one of its cluster, and that cluster has no link to another.
     """
-    world, clusters = topology.world, topology.clusters
-    sees_traffic = isinstance(world, ObservesCalls) and world.calls() is not None
+    clusters, sees_traffic = topology.clusters, observed_calls(topology) is not None
     # No backend sees a call over a localhost that two clusters share.
     declared = (each.declaration for each in topology.nodes())
     is_shared = any(each is not None and each.network_of for each in declared)

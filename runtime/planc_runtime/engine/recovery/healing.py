@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import chain, product
 from math import inf
 
+from planc_runtime.engine.nodes.cluster_links import observed_calls
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
-from planc_runtime.interfaces.backend import ObservesCalls
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_vocabulary.faults import HEALED_BY_START
 
@@ -73,13 +74,11 @@ class Healings:
         `with_workers`, and within a cluster, a call counts in both directions. Without a view of
         the traffic, any node may use any other.
         """
-        world, everyone = self.topology.world, self.topology.nodes()
-        calls = world.calls() if isinstance(world, ObservesCalls) else None
-        if calls is None:
-            return set(everyone)
-        by_host, uses = {each.machine: each for each in everyone}, defaultdict(list)
-        seen = ((by_host[a], by_host[b]) for a, b in calls if a in by_host and b in by_host)
-        for source, target in (*seen, *self._declared_calls()):
+        if (seen := observed_calls(self.topology)) is None:
+            return set(self.topology.nodes())
+        nodes_of, uses = self.topology.nodes_of, defaultdict(list)
+        declared = (product(nodes_of(a), nodes_of(b)) for a, b in self.topology.dependencies)
+        for source, target in chain(seen, *declared):
             uses[source].append(target)
             if with_workers or source.cluster == target.cluster:
                 uses[target].append(source)
@@ -89,12 +88,6 @@ class Healings:
                 used.add(node)
                 pending += uses[node]
         return used
-
-    def _declared_calls(self) -> Iterator[tuple[ClusterNode, ClusterNode]]:
-        for node in self.topology.nodes():
-            if node.declaration is not None:
-                for each in node.declaration.depends:
-                    yield from ((node, target) for target in self.topology.nodes_of(each.cluster))
 
 
 def end_of(fault: ActiveFault) -> float:
