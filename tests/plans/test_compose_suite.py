@@ -61,7 +61,7 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     output, verdicts = planc(stack, "run", "plans/stack.plan")
     assert verdicts == ["failed"], output
     # This is the first fault that breaks the connections of the pool.
-    assert "the last fault was `cut connections of api1, api2`" in output
+    assert "the last fault was `cut connections of api.api1, api.api2`" in output
     assert "gateway was not ready: exec" in output
 
 
