@@ -127,6 +127,21 @@ def test_only_absent_data_explains_a_lasting_404(tmp_path, operation, verdict, w
     assert "not checked" not in verdict_and_reason(tmp_path, template, "healthy")[1]
 
 
+@pytest.mark.parametrize(
+    ("behaviour", "nodes"), [("ruined", 1), ("ruined", 2), ("cannot_write", 1)]
+)
+def test_the_advice_accepts_the_outage(tmp_path, behaviour, nodes):
+    template = plan("crashing", REGISTER, "clients 4\n rate 20/s", CRASH, nodes=nodes)
+    text = template.replace("$behaviour", behaviour)
+    [failure] = run_plan(tmp_path, text.replace("$expectations", "")).summary.expectations
+    advice = failure.evidence[0].split("`")[1]
+
+    summary = run_plan(tmp_path, text.replace("$expectations", advice)).summary
+
+    assert summary.verdict == "passed", summary.because
+    assert "expects an outage" in "".join(summary.remarks)
+
+
 def test_an_operation_that_is_first_sent_after_a_fault_cannot_pass_with_errors(tmp_path):
     body = "restart n1\n wait 1s\n run traffic for 2s"
     template = plan("crashing", REGISTER, "clients 4\n rate 20/s", body)

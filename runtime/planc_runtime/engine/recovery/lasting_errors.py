@@ -173,7 +173,10 @@ class LastingErrors:
                 # The declared run may send it earlier than the clumps of a stress run.
                 self.recorder.notes.is_partial = True
                 return suspect, messages.never_tried(measured)
-            return suspect, self._of_outage(measured, has_errors=outage.answer is Answer.ERROR)
+            broken = [each.suspect for each in outages]
+            return suspect, self._of_outage(
+                measured, broken, has_errors=outage.answer is Answer.ERROR
+            )
         return None
 
     def _excuse_after_probes(self, outage: Outage, *, is_untried: bool) -> Excuse | None:
@@ -200,16 +203,20 @@ class LastingErrors:
                         f"`{suspect.operation}` still ended with {outage.last.error}; it worked "
                         f"again only after {excuse.line} had restarted {excuse.node}"
                     )
-                    return suspect, self._of_outage(measured, has_errors=outage.has_errors)
+                    return suspect, self._of_outage(measured, [], has_errors=outage.has_errors)
                 excuses.append(excuse)
         for excuse in excuses[:1]:
             self._excuse(workload, excuse, f"{workload.on.name} from an earlier fault")
         return None
 
-    def _of_outage(self, measured: str, *, has_errors: bool) -> Verdict:
+    def _of_outage(self, measured: str, broken: Sequence[Suspect], *, has_errors: bool) -> Verdict:
         if self.exemptions.is_tagged:
             return messages.tagged_outage(measured, self.exemptions.healings.topology.nodes())
-        return (messages.lasting_error if has_errors else messages.lasting_silence)(measured)
+        return (
+            messages.lasting_error(measured, broken)
+            if has_errors
+            else messages.lasting_silence(measured)
+        )
 
 
 def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.engine.nodes.log_tail import excerpt
@@ -18,7 +19,6 @@ from planc_vocabulary.result_kinds import ResultKind
 TEXT = "every request works again"
 """Saved findings are recognized by this text."""
 _WANTED = "requests that worked before the faults work again after them"
-_IF_INTENDED = "if the outage is intended, write `expect availability after heal == 0%`"
 _IF_SLOW = (
     f"a backlog or a slow start can cause silence; add `tags {SERVES_AGAIN}` to make it a failure"
 )
@@ -43,8 +43,17 @@ def errors_after(suspect: Suspect, healed: float) -> list[str]:
     return [f"of {requests}{key} to {nodes} after the heal, {errors}"]
 
 
-def lasting_error(measured: str) -> Verdict:
-    return Verdict(Result.FAILED, measured, _WANTED, [_IF_INTENDED], kind=ResultKind.NOT_SERVING)
+def lasting_error(measured: str, broken: Sequence[Suspect]) -> Verdict:
+    """The advice names no more than the operations that are broken, so it excuses no others."""
+    verdict = Verdict(Result.FAILED, measured, _WANTED, kind=ResultKind.NOT_SERVING)
+    if not broken:
+        return verdict
+    names = {each.operation for each in broken}
+    of = f" of {names.pop()}" if len(names) == 1 else ""
+    measure = f"availability{of} on {broken[0].workload.name} after heal"
+    return replace(
+        verdict, evidence=[f"if the outage is intended, write `expect {measure} < 100%`"]
+    )
 
 
 def lasting_silence(measured: str) -> Verdict:
