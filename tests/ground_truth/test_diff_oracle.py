@@ -82,7 +82,8 @@ GROUPS = {
         workload="rate 25/s\n mix $x",
     ),
     "operation": Group(
-        f"{RESTARTED} run traffic for 3s\n expect availability $x >= 60%",
+        # The node is left down, since the check of recovery would find the defect in any variant.
+        f"{RESTARTED} run traffic for 3s {{ at 2900ms crash n1 }}\n expect availability $x >= 60%",
         ("of write", "of read", ""),
         "writes_fail",
     ),

@@ -80,7 +80,9 @@ class Exemptions:
         client = workload.client
         # A program may use other nodes than the one that it is given.
         is_program = client.over in ("python", "exec") or client.program is not None
-        nodes = self.healings.topology.nodes_of(node.cluster) if is_program else [node]
+        # A node with a role may leave its requests to another, without ever calling it.
+        is_whole = is_program or node.service.roles
+        nodes = self.healings.topology.nodes_of(node.cluster) if is_whole else [node]
         awaits_work = is_program or any(
             isinstance(e.action, Flow) for e in client.operations.values()
         )

@@ -6,7 +6,7 @@ Errors violate no property of a history, so every check may pass on a store that
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import islice
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -70,10 +70,12 @@ class LastingErrors:
         if not required:
             return None
         requests = requests_by_operation(self.oplog.history, workload)
-        if len(required) < len(nodes):
+        if is_part := len(required) < len(nodes):
             own = {n: [o for o in e if _is_at(o.node, required)] for n, e in requests.items()}
             requests = {name: each for name, each in own.items() if each}
-        return LoadEnding(workload, self.exemptions.healings.of(cluster), required, requests)
+        return LoadEnding(
+            workload, self.exemptions.healings.of(cluster), required, requests, is_part
+        )
 
     def _suspects(self, ending: LoadEnding) -> Iterator[Suspect]:
         operations = list(ending.operations())
@@ -97,7 +99,7 @@ class LastingErrors:
         for each in proven:
             if not (each.ends_badly or self._is_excused(each, ending, others_work=False)):
                 tolerance = each.tolerance if each.tolerance.errors else Tolerance(FEWEST)
-                yield Suspect(each.workload, each.operation, ending.nodes, each.requests, tolerance)
+                yield replace(each, nodes=ending.nodes, tolerance=tolerance)
 
     def _is_unseen(self, ending: LoadEnding) -> bool:
         """Return whether the run ended before the workload's nodes could show that they serve."""

@@ -83,6 +83,8 @@ class LoadEnding:
     healing: Healing
     nodes: Sequence[ClusterNode]
     by_operation: dict[str, list[Operation]]
+    has_exempt_nodes: bool = False
+    """True if the workload has other nodes too, to which these may refer a request."""
     recent: float = field(init=False)
     """The time from which requests show how the run ends."""
     _baseline: list[Answer] = field(init=False)
@@ -104,7 +106,7 @@ class LoadEnding:
         for name in sorted(self.by_operation, key=lambda name: not only_looks(client, name)):
             requests = self.by_operation[name]
             whole = Suspect(self.workload, name, self.nodes, requests, self.tolerance_of(requests))
-            yield replace(whole, nodes=self._kept_to(whole))
+            yield replace(whole, nodes=self._kept_to(whole), is_of_node=self.has_exempt_nodes)
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation by itself.
