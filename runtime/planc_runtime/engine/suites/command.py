@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext, suppress
@@ -21,21 +20,18 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.suites.contact import has_own_network, watching_contact
 from planc_runtime.engine.suites.environment import hidden_variables, variables
 from planc_runtime.engine.suites.execution import Execution
-from planc_runtime.engine.suites.junit import Report, read_report
 from planc_runtime.engine.suites.localhost import forwarding
+from planc_runtime.engine.suites.output import keep_output
+from planc_runtime.engine.suites.reports import Reports
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import CanExec, HostCommand
 from planc_runtime.plan.entities import Suite
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.results.failure_text import EVIDENCE_LINES
 
 _LAUNCHER = (sys.executable, "-I", "-S", str(Path(__file__).with_name("launcher.py")))
-_XML_PATH = re.compile(r"""[^\s=,:;'"<>]+\.xml\b""")
-_COLOR = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _SHELL_OPERATORS = frozenset({"&&", "||", "|", ">", "2>&1"})
 _SHELL_HELP = "no shell runs the command: set variables with `env`, or write `sh -c '...'`"
 _POLL_INTERVAL = 0.2
-_MAX_LOG = 4 << 20
 
 
 @dataclass(slots=True)
@@ -46,9 +42,10 @@ class SuiteCommand:
     context: EvalContext
     contacted: asyncio.Event = field(default_factory=asyncio.Event)
     """Set when an execution reaches the cluster, or ends."""
-    _own_report: str = ""
-    """The path in the command to which it writes JUnit. Parallel runs would share that file, so it
-    is replaced as soon as it is known."""
+    _reports: Reports = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._reports = Reports(self.config.root)
 
     @property
     def host(self) -> str:
@@ -72,15 +69,14 @@ class SuiteCommand:
         with TemporaryDirectory(prefix=".suite-", dir=parent, ignore_cleanup_errors=True) as folder:
             junit = Path(folder, "junit.xml")
             command = self._command(nodes, junit, Path(folder, "output"))
-            before = self._named_reports(command)
             try:
                 async with forwarding(host, nodes) if has_own_network(own) else nullcontext():
                     with watching_contact(host, own, notify):
                         status = await self._wait_for(command, lambda: is_overdue(start))
             finally:
-                output = self._keep_output(command.output, start)
+                output = keep_output(command.output, self.config.folder / self.log, start)
                 self.contacted.set()
-            report = None if status is None else self._report(command, junit, before)
+            report = None if status is None else self._reports.read(command.argv, junit)
         return Execution(start, now(), min(contacts, default=None), status, report, output)
 
     def _command(self, nodes: Sequence[ClusterNode], junit: Path, output: Path) -> HostCommand:
@@ -99,10 +95,7 @@ class SuiteCommand:
         except CannotRun as error:
             advice = "install it, or write its path from the project's root"
             raise CannotRun(error.message, help=_SHELL_HELP if "=" in name else advice) from None
-        arguments = [
-            _XML_PATH.sub(lambda path: str(junit) if path[0] == self._own_report else path[0], each)
-            for each in arguments
-        ]
+        arguments = self._reports.prepare(arguments, junit)
         settings = str(root), str(output), ",".join(hidden_variables(env))
         output.touch()
         return HostCommand((*_LAUNCHER, *settings, program, *arguments), output, env=env)
@@ -118,32 +111,3 @@ class SuiteCommand:
             return None
         finally:
             await running.kill()
-
-    def _named_reports(self, command: HostCommand) -> dict[str, int]:
-        """Return the time of the last change to each XML file that the command names."""
-        found = {}
-        for name in (path for each in command.argv for path in _XML_PATH.findall(each)):
-            with suppress(OSError):
-                found[name] = (self.config.root / name).stat().st_ctime_ns
-        return found
-
-    def _report(self, command: HostCommand, junit: Path, before: dict[str, int]) -> Report | None:
-        if report := read_report(junit):
-            return report
-        for name, changed in self._named_reports(command).items():
-            if changed != before.get(name) and (report := read_report(self.config.root / name)):
-                self._own_report = name
-                return report
-        return None
-
-    def _keep_output(self, output: Path, start: float) -> tuple[str, ...]:
-        """Append the output to the workload's log, and return its last lines."""
-        text, log = (
-            _COLOR.sub("", output.read_text("utf-8", "replace")),
-            self.config.folder / self.log,
-        )
-        is_full = log.exists() and log.stat().st_size > _MAX_LOG
-        with log.open("w" if is_full else "a", encoding="utf-8") as file:
-            file.write("[earlier output was dropped]\n" * is_full)
-            file.write(f"[planc started the command at {start:.1f} s]\n{text.rstrip()}\n")
-        return tuple(line for line in text.splitlines() if line.strip())[-EVIDENCE_LINES:]
