@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import re
 
+from planc_vocabulary.ci_commands import disarm
+
 _SEQUENCES = re.compile(
     r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"  # colours, cursor movement, screen control
     r"|(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\x9c\n]*(?:\x07|\x1b\\|\x9c)?"  # titles, links
@@ -16,19 +18,19 @@ _SEQUENCES = re.compile(
 """Complete ECMA-48 escape sequences."""
 _CONTROLS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]")
 """Control characters other than tab and newline, and bidirectional formatting characters."""
-_COLON_COMMANDS = re.compile(r"^(\s*):(?=:)", re.MULTILINE)
-_HASH_COMMANDS = re.compile(r"##(?=\w*\[)")
 
 
 def strip_escapes(text: str) -> str:
     """Remove terminal escape sequences, and replace other control characters with code points."""
-    shown = _SEQUENCES.sub("", text.replace("\r\n", "\n"))
-    return _CONTROLS.sub(lambda found: f"<U+{ord(found[0]):04X}>", shown)
+    return name_controls(_SEQUENCES.sub("", text))
+
+
+def name_controls(text: str, form: str = "<{}>") -> str:
+    """Replace control characters with their code points."""
+    lines = text.replace("\r\n", "\n")
+    return _CONTROLS.sub(lambda found: form.format(f"U+{ord(found[0]):04X}"), lines)
 
 
 def sanitize(text: str) -> str:
-    """Return text that is safe to print to a terminal or a CI log. It may have several lines.
-
-    A space is inserted into the command markers of GitHub Actions, Azure Pipelines and TeamCity.
-    """
-    return _HASH_COMMANDS.sub("# #", _COLON_COMMANDS.sub(r"\1: ", strip_escapes(text)))
+    """Return text that is safe to print to a terminal or a CI log. It may have several lines."""
+    return disarm(strip_escapes(text))

@@ -20,6 +20,7 @@ from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 from planc_runtime.portable_doctor import as_text, parser, print_report, probe_engine
+from planc_vocabulary.ci_commands import DisarmedOutput
 
 _OF_KERNEL = re.compile(r"kernel has no|vDSO|architecture")
 
@@ -120,4 +121,5 @@ def _local_status(report: dict[str, Any]) -> str:
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    with DisarmedOutput():
+        raise SystemExit(main())

@@ -16,6 +16,7 @@ from planc_runtime.backends.catalog import BUILT_IN, GROUP
 from planc_runtime.backends.docker import engine_probe
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import PlancError
+from planc_vocabulary.ci_commands import DisarmedOutput
 from planc_vocabulary.platform_support import (
     BACKENDS,
     LINUX,
@@ -107,4 +108,5 @@ def parser() -> argparse.ArgumentParser:
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    with DisarmedOutput():
+        raise SystemExit(main())

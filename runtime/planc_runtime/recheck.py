@@ -42,6 +42,7 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.ci_commands import DisarmedOutput, disarm_json
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -318,7 +319,7 @@ def _check(
     )
     if options.format == "json":
         notes = {"notes": importing.notes} if importing.notes else {}
-        print(json.dumps(_record(name, wanted, verdict) | notes, default=str))
+        print(disarm_json(json.dumps(_record(name, wanted, verdict) | notes, default=str)))
     else:
         print("\n".join(_lines(name, "" if single_property else wanted, verdict)))
     return verdict.result
@@ -367,7 +368,8 @@ def _lines(name: str, wanted: str, verdict: Verdict) -> Iterable[str]:
 
 def _run() -> int:
     try:
-        return main()
+        with DisarmedOutput():
+            return main()
     except BrokenPipeError:
         # The reader has closed the pipe. Python would report that again when it flushes at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

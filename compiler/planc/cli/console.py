@@ -9,6 +9,8 @@ from __future__ import annotations
 import os
 import sys
 
+from planc_vocabulary.ci_commands import DisarmedStream, disarm_json
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import TextIO
@@ -45,6 +47,23 @@ def prepare() -> None:
 def print_line(text: str) -> None:
     """Print and flush a message in one write, so that messages of several threads do not mix."""
     print(f"{text}\n", end="", flush=True)
+
+
+def print_formatted(text: str, output_format: str, stream: TextIO | None = None) -> None:
+    """Print text that a program may read. Plain `print` would disarm annotations and alter JSON."""
+    from planc.cli.arguments import DOCUMENT_FORMATS
+
+    target: object = stream or sys.stdout
+    if output_format == "github" and isinstance(target, DisarmedStream):
+        target.write_annotations(text)
+    else:
+        print(disarm_json(text) if output_format in DOCUMENT_FORMATS else text, end="", file=stream)
+
+
+def print_json(value: object) -> None:
+    import json
+
+    print_formatted(json.dumps(value, indent=2) + "\n", "json")
 
 
 def print_error(error: UsageError) -> None:

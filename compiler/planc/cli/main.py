@@ -9,6 +9,7 @@ import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_vocabulary import startup_tuning
+from planc_vocabulary.ci_commands import DisarmedOutput
 
 _GROUPS = {
     "write plans": {
@@ -65,6 +66,11 @@ def main(arguments: list[str] | None = None) -> int:
         _replace_closed_input()
         _tune_startup(sys.argv[1] if sys.argv[1:] else "")
     arguments = sys.argv[1:] if arguments is None else arguments
+    with DisarmedOutput():
+        return _status_of(arguments, is_process=is_process)
+
+
+def _status_of(arguments: list[str], *, is_process: bool) -> int:
     from planc.errors import UsageError
 
     try:

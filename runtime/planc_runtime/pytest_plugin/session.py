@@ -39,6 +39,8 @@ SESSION = "planc-session"
 """The name under which `Session` is registered with pytest's plug-in manager."""
 _COLLECTED = "planc_collected"
 """The key of the file in which a pytest-xdist worker passes on the scenarios that it collected."""
+_FIXTURE_PLUGIN = "planc.fixture.plugin"
+_HAS_CLUSTER = "planc_has_cluster"
 _NOT_REACHED = "the run ended before it began"
 _Key = tuple[str, PlanInProject]
 """A node id with its plan. Node ids outside the rootdir may not be unique."""
@@ -81,6 +83,8 @@ class Session:
         self._folders: dict[PlanInProject, Path] = {}
         self._unstarted: dict[str, CollectedTest] = {}
         self._exit_reason = ""
+        self._is_filtered = is_started_by_planc(config)
+        """The command filters what it shows of pytest's output."""
         self._correction = ""
         """The reason why the results overrule pytest's exit status."""
 
@@ -88,7 +92,19 @@ class Session:
     def _request(self) -> SessionRequest:
         return request_of(self._config)
 
+    def _filter_terminal(self) -> None:
+        plugins = self._config.pluginmanager
+        if not self._is_filtered and plugins.has_plugin("terminalreporter"):
+            from planc_runtime.pytest_plugin.terminal_filter import TerminalFilter
+
+            self._is_filtered = True
+            plugins.register(TerminalFilter(self._config))
+
     # --- collection
+
+    def pytest_collectreport(self, report: pytest.CollectReport) -> None:
+        if report.fspath.endswith(".plan"):
+            self._filter_terminal()
 
     def pytest_sessionstart(self) -> None:
         if not self._is_worker and TERMINAL_VARIABLE in os.environ:
@@ -195,6 +211,7 @@ class Session:
     def _add(self, test: CollectedTest, choice: _Choice) -> _Key:
         key = test.node_id, test.plan
         self._collected[key], self._choices[key] = test, choice
+        self._filter_terminal()
         return key
 
     @pytest.hookimpl(optionalhook=True)
@@ -320,7 +337,17 @@ class Session:
             )
 
     @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Tell the controller of pytest-xdist about a test that uses the cluster fixture."""
+        report = yield
+        if self._config.pluginmanager.has_plugin(_FIXTURE_PLUGIN):
+            vars(report)[_HAS_CLUSTER] = True
+        return report
+
+    @pytest.hookimpl(wrapper=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> Generator[None]:
+        if _HAS_CLUSTER in vars(report):
+            self._filter_terminal()
         if self._recorder is not None and not self._recorder.add(report) and report.failed:
             crash = getattr(report.longrepr, "reprcrash", None)
             text = (crash.message if crash else report.longreprtext).strip().partition("\n")[0]

@@ -10,6 +10,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.report.assemble import assemble
 from planc_runtime.report.plain_text import table
 from planc_runtime.results.progress_messages import OK_VERDICTS
+from planc_vocabulary.ci_commands import DisarmedOutput
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -41,4 +42,5 @@ def main(argv: list[str] | None = None) -> int:
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    with DisarmedOutput():
+        raise SystemExit(main())

@@ -31,13 +31,14 @@ from planc_runtime.report.view_models import Link, PlanView, view
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
+from planc_vocabulary.text_sanitizer import name_controls
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 
 
 def render_plan(view: PlanView, gates: GateResults | None = None) -> str:
     line = _gates_line(gates, view.root)
-    return _environment().get_template("plan.html.j2").render(view=view, gates=line)
+    return _page("plan", view=view, gates=line)
 
 
 def render_index(
@@ -59,22 +60,19 @@ def render_index(
     }
     found = [hit for v in groups[0] for each in v.scenarios for hit in each.hits]
     over_all = fault_coverage(found, [each.summary for each in run.scenarios])
-    return (
-        _environment()
-        .get_template("index.html.j2")
-        .render(
-            run=run,
-            current=groups[0],
-            earlier=groups[1],
-            causes=_causes(run, groups[0]),
-            tiles=tiles,
-            severities=by_severity(run),
-            sparks=sparks,
-            exposure=over_all,
-            code=code,
-            totals=totals(run),
-            gates=_gates_module().card(gates) if gates else "",
-        )
+    return _page(
+        "index",
+        run=run,
+        current=groups[0],
+        earlier=groups[1],
+        causes=_causes(run, groups[0]),
+        tiles=tiles,
+        severities=by_severity(run),
+        sparks=sparks,
+        exposure=over_all,
+        code=code,
+        totals=totals(run),
+        gates=_gates_module().card(gates) if gates else "",
     )
 
 
@@ -88,33 +86,34 @@ def render_trends(
     ]
     drawn = [each for each in drawn if each[2]]
     drawn.sort(key=lambda each: (each[0] not in run.current, each[2][0].goes != "worse"))
-    return (
-        _environment()
-        .get_template("trends.html.j2")
-        .render(
-            run=run,
-            plans=drawn,
-            error=store_error(trends),
-            gates=_gates_line(gates, ""),
-        )
+    return _page(
+        "trends",
+        run=run,
+        plans=drawn,
+        error=store_error(trends),
+        gates=_gates_line(gates, ""),
     )
 
 
 def render_controls(matrix: Mapping[str, Any]) -> str:
     """Return the page for the matrix.json of `planc mutate --controls`."""
-    return _environment().get_template("controls.html.j2").render(matrix=matrix)
+    return _page("controls", matrix=matrix)
 
 
 def render_coverage_index(title: str, coverage: Coverage, rows: Sequence[object]) -> str:
-    template = _environment().get_template("coverage_index.html.j2")
-    return template.render(title=title, coverage=coverage, rows=rows)
+    return _page("coverage_index", title=title, coverage=coverage, rows=rows)
 
 
 def render_coverage_file(
     title: str, row: object, lines: Sequence[object], *, is_current: bool
 ) -> str:
-    template = _environment().get_template("coverage_file.html.j2")
-    return template.render(title=title, row=row, lines=lines, is_current=is_current)
+    return _page("coverage_file", title=title, row=row, lines=lines, is_current=is_current)
+
+
+def _page(template: str, /, **values: object) -> str:
+    """Autoescape keeps control characters, which HTML forbids and a browser drops or hides."""
+    page = _environment().get_template(f"{template}.html.j2").render(values)
+    return name_controls(page, "&lt;{}&gt;")
 
 
 def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[FailureGroup, list[Link]]]:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.console import colored
+from planc.cli.console import colored, print_formatted
 from planc.project.project import Compiled, Project, compiled_plans, write_modules
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def show_diagnostics(result: Result, output_format: str, verb: str = "check") ->
     root = Path(result.root)
     sources = {path: load(root / path, root) for path in paths}
     text = render(diagnostics, sources, output_format, color=colored(sys.stdout), verb=verb)
-    print(text, end="")
+    print_formatted(text, output_format)
 
 
 def resolve_plans(project: Project, paths: Sequence[str]) -> Snapshot | None:

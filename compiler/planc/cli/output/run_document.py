@@ -12,6 +12,7 @@ import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
 
+from planc.cli.console import print_json
 from planc.diagnostics.render import render
 from planc.errors import UsageError
 from planc.project.project import Project
@@ -33,5 +34,5 @@ def print_document(options: argparse.Namespace, run: Callable[[], int]) -> int:
         status = run()
     summary = options.report_dir and options.report_dir.folder / FILE_NAME
     results = json.loads(summary.read_text("utf-8")) if summary and summary.is_file() else None
-    print(json.dumps({**document, "exit_status": status, "results": results}, indent=2))
+    print_json({**document, "exit_status": status, "results": results})
     return status

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser, one_of
-from planc.cli.console import colored
+from planc.cli.console import colored, print_formatted
 from planc.diff.change import Verdict
 from planc.diff.render import FORMATS, RenderContext, render
 from planc.errors import UsageError, suggestion
@@ -47,7 +47,7 @@ def main(arguments: Sequence[str]) -> int:
                         help="the output format (default: text)")  # fmt: skip
     options = parser.read(arguments)
     comparison, context = _compare(options)
-    print(render(comparison, options.output_format, context), end="")
+    print_formatted(render(comparison, options.output_format, context), options.output_format)
     return FINDINGS if _failed(comparison, options.fail_on) else CLEAN
 
 

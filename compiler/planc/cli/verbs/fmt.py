@@ -8,7 +8,7 @@ from itertools import zip_longest
 from typing import TextIO
 
 from planc.cli.arguments import HUMAN_FORMATS, Parser
-from planc.cli.console import colored
+from planc.cli.console import colored, print_formatted
 from planc.config import find_root
 from planc.diagnostics import Diagnostic, Diagnostics
 from planc.diagnostics.render import render
@@ -137,7 +137,7 @@ class _Formatting:
     def _show(self, file: TextIO) -> None:
         found = Diagnostics(self.found)
         text = render(found, self.sources, self.output_format, color=colored(file), verb="fmt")
-        print(text, end="", file=file)
+        print_formatted(text, self.output_format, file)
 
     @property
     def _status(self) -> int:

@@ -4,12 +4,11 @@ tests.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from dataclasses import asdict
 
 from planc.cli.arguments import Parser, one_of, whole_number
-from planc.cli.console import rich_console
+from planc.cli.console import print_json, rich_console
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
 from planc.impact.gaps.analysis import MEASURE_COMMAND, analyze_gaps
@@ -41,7 +40,7 @@ def main(arguments: Sequence[str]) -> int:
     if options.format == "json":
         uncovered = [asdict(row) for row in rows or () if not row.covered_by]
         code = [asdict(gap) for gap in report.gaps]
-        print(json.dumps({"code": code, "rows": uncovered, "notes": report.notes}, indent=2))
+        print_json({"code": code, "rows": uncovered, "notes": report.notes})
     else:
         _show_code(report.coverage, report.gaps, options.most)
         print()

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from planc.cli.arguments import DOCUMENT_FORMATS, Parser
-from planc.cli.console import colored
+from planc.cli.console import colored, print_formatted
 from planc.diagnostics import Diagnostics, Severity
 from planc.diagnostics.codes import register_codes
 from planc.diagnostics.render import render
@@ -107,6 +107,6 @@ def _show(linted: LintResult, files: int, output_format: str) -> None:
         text = render(
             diagnostics, linted.sources, output_format, color=colored(sys.stdout), verb="lint"
         )
-        print(text, end="")
+        print_formatted(text, output_format)
     elif plain:
         print(f"{files} file{'' if files == 1 else 's'} linted: nothing to report")

@@ -4,13 +4,12 @@ coverage and requirements.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
 
 from planc.cli.arguments import Parser, one_of
-from planc.cli.console import rich_console
+from planc.cli.console import print_json, rich_console
 from planc.cli.output.diagnostics import show_diagnostics
 from planc.errors import UsageError
 from planc.exit_status import CLEAN, FINDINGS
@@ -60,7 +59,7 @@ def main(arguments: Sequence[str]) -> int:
     if options.rows:
         _show_rows(rows_with_scenarios(compiled.plans, descriptions), options.format)
     elif options.format == "json":
-        print(json.dumps([as_json(plan) for plan in compiled.plans], indent=2))
+        print_json([as_json(plan) for plan in compiled.plans])
     else:
         _show(compiled)
     return CLEAN
@@ -72,7 +71,7 @@ def as_json(plan: CompiledPlan) -> dict[str, Any]:
 
 def _show_rows(rows: Sequence[CatalogueRow], output_format: str) -> None:
     if output_format == "json":
-        print(json.dumps([asdict(row) for row in rows], indent=2))
+        print_json([asdict(row) for row in rows])
         return
     if output_format == "markdown":
         print("\n".join(markdown(rows)))
