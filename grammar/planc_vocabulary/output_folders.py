@@ -1,4 +1,4 @@
-"""Recognition of the folders that planc wrote, in this release or an earlier one.
+"""Naming and recognition of the folders that planc writes, in this release or an earlier one.
 
 They hold copies of plans, temporary modules and the files of nodes, none of which is a test. A
 report directory is not skipped as a whole, because a project may keep its own tests in a folder of
@@ -8,11 +8,24 @@ that name.
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 
 SCRATCH_MARKER = ".planc-scratch"
 _REPORT_MARKERS = (".busy", "trends.sqlite", "run.json", "hunt.md")
 _SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
+_UNPORTABLE = re.compile(r'["*:<>?\\|\x00-\x1f\ud800-\udfff]')
+"""What GitHub's artifacts reject, what a ZIP file takes for a separator, and invalid UTF-8."""
+
+
+def portable_path(path: str) -> str:
+    """Percent-encode the characters that a store of CI artifacts cannot hold."""
+    return _UNPORTABLE.sub(lambda each: f"%{ord(each[0]) & 0xFF:02X}", path)
+
+
+def plan_folder(source: str) -> str:
+    """Return the folder of a plan's reports: its path without the first folder and the suffix."""
+    return portable_path((source.partition("/")[2] or source).removesuffix(".plan"))
 
 
 def is_report_directory(folder: Path) -> bool:

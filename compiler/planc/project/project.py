@@ -223,5 +223,6 @@ def _system(services: Mapping[str, Sequence[str]]) -> str:
 
 def key_of(path: str) -> str:
     """Return a plan's key, which is its path without the first folder and the suffix."""
-    inner = path.partition("/")[2] or path
-    return inner.removesuffix(".plan")
+    from planc_vocabulary.output_folders import plan_folder
+
+    return plan_folder(path)

@@ -41,6 +41,7 @@ from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
@@ -104,6 +105,8 @@ def run_once(
         certificates.remove_keys(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
+        # This comes first, because a folder that cannot be read would not be redacted.
+        make_portable(folder)
         redactor.add(secret_values())
         redactor.folder(folder)
         if coverage is not None:

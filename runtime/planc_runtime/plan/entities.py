@@ -18,6 +18,7 @@ from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import Request
 from planc_runtime.plan.scope import Scope
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
+from planc_vocabulary.output_folders import plan_folder
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,8 +41,7 @@ class Plan:
     @property
     def key(self) -> str:
         """The plan's report folder: its source path without the plans root and the suffix."""
-        inner = self.source.partition("/")[2] or self.source
-        return inner.removesuffix(".plan").removesuffix(".py")
+        return plan_folder(self.source).removesuffix(".py")
 
 
 @dataclass(frozen=True, slots=True)

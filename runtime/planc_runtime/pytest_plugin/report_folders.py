@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.pytest_plugin.scenario_items import declaration_of
+from planc_vocabulary.output_folders import portable_path
 
 _DEFAULT = "reports"
 
@@ -47,13 +48,13 @@ def report_folders(
     folders = {plan: chosen or _configured_in(plan.root) for plan in plans}
     users = Counter((folder, plan.key) for plan, folder in folders.items())
     homes = {
-        plan: plan.root / plan.source.rpartition(plan.key)[0]
+        plan: plan.root / (plan.source.partition("/")[0] if "/" in plan.source else "")
         for plan, folder in folders.items()
         if users[folder, plan.key] > 1
     }
     for plan, home in homes.items():
         common = os.path.commonpath([each.root for each in homes if folders[each] == folders[plan]])
-        homes[plan] = Path(os.path.relpath(home, common))
+        homes[plan] = Path(portable_path(Path(os.path.relpath(home, common)).as_posix()))
     return {plan: folder / homes.get(plan, "") for plan, folder in folders.items()}
 
 

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.pytest_plugin.scenario_items import CollectedTest, ReportNote, note_of
+from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
@@ -126,6 +127,8 @@ class ResultRecorder:
     def _conclude(self, entry: _Entry) -> None:
         summary = self._summary(entry)
         summary.earlier_attempts = entry.earlier_attempts
+        if entry.reports.keys() - _PHASES:
+            make_portable(entry.folder)  # The engine died before it could.
         for report in entry.reports.values():
             _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
         self._store(entry, summary)

@@ -14,6 +14,7 @@ from pathlib import Path
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results import manifest
 from planc_runtime.results.events import last_event
+from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.format_versions import UnsupportedVersion
@@ -76,6 +77,7 @@ def record_interruption(reports: Path, cause: str) -> None:
             each.summary.because = cause + _progress_of(each.folder)
             with suppress(OSError):
                 each.summary.write(each.folder)
+            make_portable(each.folder)
 
 
 def _progress_of(folder: Path) -> str:

@@ -14,12 +14,14 @@ from planc.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
 from planc_runtime.report import read_unconverted
 from planc_runtime.results.line_coverage import read_line_coverage, read_source_versions
+from planc_runtime.results.scenario_coverage import ScenarioCoverage
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.git_blob_hashes import blob_hash
 
 _ANALYZED = (".py", ".go")
 """The languages whose functions planc can find."""
 _DATA = (".coverage.*", "nodes/*/.coverage.*", "go/*")
+"""The data of the languages' own tools. Releases up to 0.5 wrote nothing else."""
 
 
 @dataclass(frozen=True)
@@ -89,12 +91,20 @@ def unmeasured_scenarios(
     for plan in plans:
         cases: dict[str, set[str]] = {}
         for folder in (reports / plan.key).glob("scenarios/*"):
-            measured = any(any(folder.glob(f"coverage/{each}")) for each in _DATA)
-            if measured and (summary := ScenarioSummary.find(folder)) is not None:
+            if _is_measured(folder) and (summary := ScenarioSummary.find(folder)) is not None:
                 cases.setdefault(summary.test.partition("[")[0], set()).add(str(summary.params))
         for each in plan.scenarios:
             if len(cases.get(each.test, ())) < max(each.cases, 1):
                 yield plan, each
+
+
+def _is_measured(scenario: Path) -> bool:
+    """An upload of artifacts omits hidden files, so the converted record is asked first."""
+    record = ScenarioCoverage.find(scenario)
+    files = record.files.items() if record else ()
+    return any(file.hit and path.endswith(_ANALYZED) for path, file in files) or any(
+        any(scenario.glob(f"coverage/{each}")) for each in _DATA
+    )
 
 
 def _project_path(

@@ -12,6 +12,7 @@ from planc.mutation.controls.evaluation import evaluate, wanted_runs
 from planc.mutation.controls.results import Results, ScenarioControls
 from planc.mutation.controls.scenario_result_reader import ScenarioRun
 from planc_vocabulary.controls.argument_parser import SURVEY
+from planc_vocabulary.output_folders import portable_path
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,8 +44,7 @@ def run_campaign(run: Runner, backends: Sequence[str], root: Path) -> Results:
             for control, argument in wanted_runs(each).items():
                 tests_by_control.setdefault(control, {})[each.test] = argument
         batches = [
-            # Stores of CI artifacts refuse a colon in a path.
-            Batch(control, folder / control.replace(":when=", "-when-"), tests)
+            Batch(control, folder / portable_path(control.replace(":when=", "-when-")), tests)
             for control, tests in tests_by_control.items()
         ]
         controlled: dict[str, dict[str, ScenarioRun]] = {each.test: {} for each in healthy}
