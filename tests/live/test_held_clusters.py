@@ -7,6 +7,7 @@ import select
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 from contextlib import contextmanager
@@ -60,6 +61,25 @@ def test_up_survives_typos_and_the_end_of_its_input_and_leaves_nothing(project):
         node = os.pidfd_open(int(httpx.get(url, trust_env=False).text))
     assert select.select([node], [], [], 120)[0]
     os.close(node)
+
+
+def test_up_names_the_authority_of_its_https_url(project):
+    (project / "plans/secure.plan").write_text("""plan "Secure"
+        service web {
+          command "python3 {project}/secure.py {node.ip} {port.http} {tls.both}"
+          ports   http 8443 tls
+        }
+        cluster webs { nodes 1 of web }""")
+    (project / "secure.py").write_text("""if True:
+        import http.server as http, ssl, sys
+        server = http.HTTPServer((sys.argv[1], int(sys.argv[2])), http.SimpleHTTPRequestHandler)
+        (context := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(sys.argv[3])
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        server.serve_forever()""")
+    with planc(project, "up", "plans/secure.plan") as up:
+        url = expect(up, r"https://\S+")[0]
+        context = ssl.create_default_context(cafile=project / expect(up, r"--cacert (\S+)")[1])
+        assert httpx.get(url, verify=context, trust_env=False).status_code == 200
 
 
 def test_each_failed_scenario_is_held_and_keeps_its_verdict(project):

@@ -57,6 +57,8 @@ class ClusterConsole:
         self._shown = []
         cluster.on_news = partial(self._show_news, cluster)
         cluster.on_news()
+        if authority := cluster.write_authority():
+            _print(f"to use TLS, trust this authority: curl --cacert {display_path(authority)} URL")
         example = f"crash {cluster.label(cluster.nodes[0])}"
         _print(f"type a statement, such as `{example}` or `heal`; Ctrl-C stops the nodes")
         numbers = itertools.count()

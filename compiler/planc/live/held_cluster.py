@@ -8,6 +8,7 @@ from pathlib import Path
 from queue import Empty
 from typing import Any
 
+from planc.atomic_write import write_atomically
 from planc.errors import UsageError, suggestion
 from planc.live.channel import Channel
 from planc.live.loopback_port import LOOPBACK
@@ -17,6 +18,7 @@ from planc_runtime.remote.tunnel import HeldNode
 from planc_vocabulary.port_selection import port_number
 
 POLL = 0.05
+_AUTHORITY = "ca.pem"
 
 
 class Released(Exception):
@@ -96,6 +98,13 @@ class HeldCluster:
 
     def log_of(self, node: HeldNode) -> Path:
         return self._reports / node["log"]
+
+    def write_authority(self) -> Path | None:
+        """Store the certificate that verifies the `https` URLs, which may be on another host."""
+        if not (certificate := self.scenario.get("authority")):
+            return None
+        write_atomically(path := self._reports / _AUTHORITY, certificate)
+        return path
 
     def poll(self, timeout: float = 0.0) -> Message | None:
         """Handle the messages that have arrived, up to a reply. Raises Released."""

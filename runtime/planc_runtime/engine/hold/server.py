@@ -15,6 +15,7 @@ from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.hold.node_feed import NodeFeed
 from planc_runtime.engine.hold.statement_runner import StatementRunner
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
@@ -37,6 +38,7 @@ class HoldServer:
     exits: UnexpectedExits
     callers: CallerHosts
     runner: StatementRunner
+    certificates: Certificates
     _tunnel: Tunnel = field(init=False)
 
     async def hold(self, parameters: Mapping[str, Any]) -> None:
@@ -68,6 +70,7 @@ class HoldServer:
         feed.update()
         self._send(
             "held",
+            authority=self.certificates.trusted_authority(),
             source=summary.source,
             function=self.config.declaration.function,
             test=summary.test,

@@ -53,6 +53,11 @@ class Certificates:
         """Return whether any port uses TLS, in which case every node gets a certificate."""
         return any(node.service.tls for nodes in self._topology.clusters.values() for node in nodes)
 
+    def trusted_authority(self) -> str:
+        """Return the certificate with which outsiders verify the nodes, or nothing without TLS."""
+        has_own = any(each.service.tls and not each.external for each in self._topology.nodes())
+        return self._authority.certificate if has_own else ""
+
     def paths(self, node: ClusterNode) -> Any:
         """Return the value of `tls` in the templates of a node's service."""
         if not self.wanted():

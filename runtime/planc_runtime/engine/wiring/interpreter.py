@@ -94,4 +94,7 @@ def build_hold(
     runner = StatementRunner(
         config, topology, recorder, run.faults, interpreter, statements.waiter, checks.inconclusive
     )
-    return HoldServer(config, topology, recorder, monitoring.exits, requests.callers, runner).hold
+    exits, callers = monitoring.exits, requests.callers
+    return HoldServer(
+        config, topology, recorder, exits, callers, runner, requests.certificates
+    ).hold
