@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import hashlib
-from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, flag_of
 from planc.runner.result import NO_TESTS
+from planc.runner.source_snapshot import git_tree
 from planc_runtime.results.manifest import Job
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def describe_job(
         backend_chosen=options.backend_chosen,
         plans=plan_digests(compiled),
         tests=_digest("\n".join(tests)),
-        tree=_git_tree(root) if options.shard else "",
+        tree=git_tree(root) if options.shard else "",
         reports=str(reports),
         scenarios=sorted(each.folder for each in result.outcomes) if result else [],
         status=result.status if result else NO_TESTS,
@@ -75,12 +75,3 @@ def plan_digests(compiled: Compiled) -> dict[str, str]:
 
 def _digest(text: str) -> str:
     return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:16]
-
-
-def _git_tree(root: Path) -> str:
-    from planc.diff.git_process import run_git
-
-    with suppress(OSError):
-        found = run_git(root, ("rev-parse", "--quiet", "--verify", "HEAD^{tree}"))
-        return found.stdout.decode().strip()
-    return ""

@@ -16,7 +16,6 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.diff.git_process import run_git
 from planc.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.diff.referenced_code_discovery import (
     imports,
@@ -26,6 +25,7 @@ from planc.diff.referenced_code_discovery import (
     with_schema_refs,
 )
 from planc.diff.stack_files import NAMES_CONTAINER_INPUT
+from planc.git_process import run_git
 
 SUFFIX = ".plan"
 _COPIES = re.compile(rb'"\s*from\s*"')

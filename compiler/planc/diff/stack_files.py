@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.diff.git_process import unignored_files
+from planc.git_process import unignored_files
 from planc_vocabulary.build_context import IGNORE_FILE, IgnoreRules, PatternError, walk
 
 NAMES_CONTAINER_INPUT = re.compile(

@@ -16,15 +16,20 @@ from pathlib import Path
 from planc.errors import UsageError, flag_of
 from planc.runner.report_dir import LOG, as_usage_error
 from planc.runner.result import NO_TESTS, RunProgress, RunResult
+from planc.runner.source_comparison import SAME_SOURCES, require_same_sources
+from planc.runner.source_snapshot import SourceSnapshot, git_tree
 from planc_runtime.report import WORST_FIRST, read_run
+from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.manifest import (
     DID_NOT_RUN,
+    SOURCES,
     Job,
     OmittedScenario,
     PhaseSummary,
     RunManifest,
     begin_run,
     read_manifest,
+    read_sources,
     write_manifest,
 )
 from planc_runtime.results.merge import relocate_paths
@@ -41,6 +46,8 @@ class JobFolder:
     path: Path
     manifest: RunManifest
     job: Job
+    sources: SourceSnapshot | None
+    """It is None for a job of release 0.7."""
 
 
 def read_jobs(paths: Sequence[Path], target: Path) -> list[JobFolder]:
@@ -68,6 +75,22 @@ def require_plans(parts: Sequence[JobFolder], digests: Mapping[str, str]) -> Non
                 )
 
 
+def require_sources(parts: Sequence[JobFolder], root: Path, checkout: SourceSnapshot) -> list[str]:
+    """Require that the jobs tested this checkout, and return notes on what was not compared."""
+    notes = require_same_sources({e.path: e.sources for e in parts if e.sources}, checkout)
+    earlier = [each for each in parts if each.sources is None]
+    tree = git_tree(root) if earlier else ""
+    for part in earlier:
+        if tree and part.job.tree and tree != part.job.tree:
+            raise UsageError(f"the job in {part.path} tested another commit", SAME_SOURCES)
+        compared = "plans and its commit" if tree and part.job.tree else "plans"
+        notes.append(
+            f"the job in {part.path} is from an earlier release, so only its {compared} were "
+            "compared with this checkout, and not the files that it tested"
+        )
+    return notes
+
+
 def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
     """Make the jobs the last run of `reports`. The caller reads the outcomes from there."""
     jobs = [each.job for each in parts]
@@ -84,6 +107,7 @@ def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
             for name in part.job.scenarios:
                 shutil.copytree(part.path / name, reports / name, symlinks=True, ignore=_unreadable)
                 relocate_paths(reports / name, _in_json(part.job.reports), _in_json(str(reports)))
+                make_portable(reports / name)  # An earlier release may have written it.
         logs = (each.path / LOG for each in parts)
         (reports / LOG).write_bytes(b"".join(each.read_bytes() for each in logs if each.is_file()))
         write_manifest(reports, manifest)
@@ -116,7 +140,11 @@ def _read(path: Path, target: Path) -> JobFolder:
         raise UsageError(f"{path} lacks the result {min(lost)}", _OWN_FOLDERS)
     if foreign := found - set(job.scenarios):
         raise UsageError(f"{path} has the result {min(foreign)} of another job", _OWN_FOLDERS)
-    return JobFolder(path, manifest, job)
+    if not job.sources:
+        return JobFolder(path, manifest, job, None)
+    if (sources := read_sources(path, job)) is None:
+        raise UsageError(f"{path} lacks the {SOURCES} of its job", _OWN_FOLDERS)
+    return JobFolder(path, manifest, job, SourceSnapshot.decode(sources))
 
 
 def _differences(one: Job, other: Job) -> Iterator[str]:
@@ -133,7 +161,8 @@ def _differences(one: Job, other: Job) -> Iterator[str]:
         yield f"the plan {min(plans)[0]}"
     if one.shard and one.tests != other.tests:
         yield "the selected scenarios"
-    if one.tree and other.tree and one.tree != other.tree:
+    # Jobs that recorded their sources are compared file by file.
+    if one.tree and other.tree and one.tree != other.tree and not (one.sources and other.sources):
         yield "their commit"
 
 

@@ -99,10 +99,10 @@ class RunReports:
             self._analysis = _analyze(self.folder)
         self.render()
 
-    def record_job(self, job: manifest.Job) -> None:
+    def record_job(self, job: manifest.Job, sources: str) -> None:
         """Raises UsageError."""
         with self._in_project():
-            manifest.record_job(self.folder, job)
+            manifest.record_job(self.folder, job, sources)
 
     def render(self, gates: GateResults | None = None) -> None:
         """Store the gates, if there are any, and write the reports. Raises UsageError."""

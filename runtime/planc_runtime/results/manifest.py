@@ -10,18 +10,21 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
 from pydantic import Field
 
-from planc_runtime.atomic_files import remove_tree
+from planc_runtime.atomic_files import remove_tree, write_whole
 from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
 from planc_vocabulary.format_versions import RUN
 
 FILE_NAME = "run.json"
+SOURCES = "sources.json"
+"""The versions of the files that the run tested."""
 DID_NOT_RUN = "did not run"
 GATES_JUNIT = "_gates/junit.xml"
 """The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
@@ -43,6 +46,7 @@ _RUN_OUTPUTS = (
     quality_gate_results.FILE_NAME,
     GATES_JUNIT,
     RUN_COVERAGE,
+    SOURCES,
     "summary.json",
     "summary.md",
 )
@@ -105,6 +109,8 @@ class Job(Record):
     """The digest of the selection that pytest received."""
     tree: str = ""
     """The git tree of a shard's commit."""
+    sources: str = ""
+    """The digest of the file that lists the sources that it tested. Release 0.7 wrote none."""
     reports: str
     """The report directory on the job's host."""
     scenarios: list[str]
@@ -233,11 +239,26 @@ def record_phases(reports: Path, phases: Iterable[PhaseSummary], stop_reason: st
     write_manifest(reports, manifest)
 
 
-def record_job(reports: Path, job: Job) -> None:
+def record_job(reports: Path, job: Job, sources: str) -> None:
     """Mark the last run as finished, and so as fit for a merge."""
     if (manifest := read_manifest(reports)) is not None:
-        manifest.job = job
+        with explain_write_errors(reports):
+            write_whole(reports / SOURCES, sources)
+        manifest.job = job.model_copy(update={"sources": _digest(sources)})
         write_manifest(reports, manifest)
+
+
+def read_sources(reports: Path, job: Job) -> str | None:
+    """Return the sources that a job recorded, or None if the file is missing or another job's."""
+    try:
+        text = (reports / SOURCES).read_text("utf-8")
+    except (OSError, ValueError):
+        return None
+    return text if _digest(text) == job.sources else None
+
+
+def _digest(text: str) -> str:
+    return sha256(text.encode()).hexdigest()[:16]
 
 
 def record_not_started(reports: Path, plans: Iterable[str], reason: str) -> None:

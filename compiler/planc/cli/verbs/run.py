@@ -8,7 +8,7 @@ import shlex
 import sys
 import tempfile
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -50,6 +50,7 @@ from planc.runner.report_pipeline import RunReports, preload, report_compile_err
 from planc.runner.request import RunRequest, new_run_id
 from planc.runner.result import NO_TESTS, RunResult, record_errors
 from planc.runner.selection import ScenarioFilter, Selection, at_least
+from planc.runner.source_snapshot import SourceSnapshot
 from planc.runner.stack_backend import (
     DOCKER,
     WITHOUT_CONTAINERS,
@@ -131,7 +132,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         return show_dry_run(project, target, usage)
     with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
         options.report_dir = directory
-        run = _Run(options, extra, project, compiled, selection, directory)
+        run = _Run(options, extra, project, compiled, selection, directory, _sources(project))
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
         with run.reporting_no_start():
@@ -150,9 +151,13 @@ def _gates(options: argparse.Namespace, project: Project) -> Gates:
     return gates.model_copy(update={"unavailable_rate": 0.0} if options.fail_on_unavailable else {})
 
 
+def _sources(project: Project) -> SourceSnapshot:
+    return SourceSnapshot.take(project.root, project.config.generated)
+
+
 def _merge(options: argparse.Namespace) -> int:
     """Conclude a run whose scenarios ran in other jobs."""
-    from planc.runner.job_merge import merge_jobs, read_jobs, require_plans
+    from planc.runner.job_merge import merge_jobs, read_jobs, require_plans, require_sources
 
     project = Project.of([])
     reports = project.reports(options.reports)
@@ -164,10 +169,13 @@ def _merge(options: argparse.Namespace) -> int:
     if (compiled := compile_plans(project, paths, options.output_format)) is None:
         return FINDINGS
     require_plans(parts, plan_digests(compiled))
+    checkout = _sources(project)
+    for note in require_sources(parts, project.root, checkout):
+        print(f"note: {note}", flush=True)
     gates, catalogue = _gates(options, project), read_catalogue(project)
     with lock_or_side_dir(reports) as directory:
         options.report_dir = directory
-        run = _Run(options, (), project, compiled, Selection(compiled), directory)
+        run = _Run(options, (), project, compiled, Selection(compiled), directory, checkout)
         result = merge_jobs(parts, directory.folder)
         if not result.started and any(job.unaffected for job in jobs):
             return run.report_unaffected(gates)
@@ -186,6 +194,8 @@ class _Run:
     compiled: Compiled
     selection: Selection
     directory: ReportDir
+    sources: SourceSnapshot = field(default_factory=SourceSnapshot)
+    """The files from before the run."""
 
     def __post_init__(self) -> None:
         self.reports = RunReports(self.directory, self.project.root)
@@ -288,7 +298,8 @@ class _Run:
             self.selection,
             result,
         )
-        self.reports.record_job(job)
+        self.sources.note_writes(_sources(self.project))
+        self.reports.record_job(job, self.sources.encode())
         if job.shard:
             number, count = job.shard
             state = "is a part of the run" if job.scenarios else "has no scenario"
