@@ -49,9 +49,9 @@ test test-slow test-all: bytecode
 bytecode: $(VENV)/.for-test
 	$(BIN)/python -m compileall -q -j 0 compiler grammar runtime
 
-# The demo, from a wheel, on the other supported versions of Python.
+# The demo, from a wheel, on the other supported versions of Python, and with the lowest dependencies.
 interpreters: $(VENV)/.for-test
-	.ci/interpreters --demo 3.12 3.13 3.14 3.15
+	.ci/interpreters --demo 3.12 3.13 3.14 3.15 lowest
 
 # Coverage is a separate target, because it nearly doubles the CPU time.
 coverage: $(VENV)/.for-test

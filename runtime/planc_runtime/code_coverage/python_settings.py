@@ -10,7 +10,7 @@ from functools import cached_property
 from pathlib import Path
 
 from coverage import Coverage
-from coverage.exceptions import CoverageException
+from coverage.exceptions import ConfigError, CoverageException
 from coverage.files import GlobMatcher, prep_patterns, set_relative_directory
 from coverage.python import PythonFileReporter
 
@@ -35,7 +35,8 @@ class FolderSettings:
                 set_relative_directory()
                 self._omit = self._matcher("omit")
                 self._includes = [self._matcher("include", each) for each in ("run", "report")]
-        except CoverageException as error:
+        # In the lowest supported versions, the first is no subclass of the second.
+        except (ConfigError, CoverageException) as error:
             raise Unreadable(f"coverage.py rejects the project's settings: {error}") from None
         finally:
             set_relative_directory()
