@@ -13,6 +13,7 @@ from typing import cast
 from planc_runtime.checkers.log_backtraces import last_message
 from planc_runtime.clients.program_messages import Message, decode, is_answer
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
+from planc_runtime.plan.excerpts import redacted
 
 MAX_LINE = 64 << 20
 _MAX_LOG = 16 << 20
@@ -80,7 +81,7 @@ class ProgramProcess(asyncio.SubprocessProtocol):
         status = self._transport.get_returncode() or 0
         how = f"signal {-status}" if status < 0 else f"status {status}"
         message = last_message(b"".join(self._output).decode(errors="replace").splitlines())
-        return f"{how}: {message[:_MAX_QUOTED]}" if message else how
+        return f"{how}: {redacted(message)[:_MAX_QUOTED]}" if message else how
 
     def _stdin(self) -> asyncio.WriteTransport:
         assert self._transport is not None
@@ -124,7 +125,7 @@ class ProgramProcess(asyncio.SubprocessProtocol):
             if self._pending is not None and type(number) is int and number == self._pending[0]:
                 self._resolve(message)
             else:
-                quoted = line[:_MAX_QUOTED].decode(errors="replace")
+                quoted = redacted(line.decode(errors="replace"))[:_MAX_QUOTED]
                 self._violate(f"answered a request that was not waiting for an answer: {quoted}")
         elif message == {"ready": True} and not self.was_ready:
             self.was_ready, self.is_usable = True, not self._has_exited

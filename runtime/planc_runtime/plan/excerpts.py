@@ -34,10 +34,15 @@ def excerpt(text: str, *, is_request: bool = False) -> str:
 
 def long_excerpt(text: str) -> str:
     """Return the start and the end of a text, with its line breaks."""
-    text = _without_credentials(Redactor(secret_values()).data(text), is_request=False)
+    text = redacted(text)
     if (omitted := len(text) - _HEAD - _TAIL) > 0:
         text = f"{text[:_HEAD]}\n… {omitted:,} more characters …\n{text[-_TAIL:]}"
     return printable(text)
+
+
+def redacted(text: str) -> str:
+    """Mask secrets and credentials in what a program wrote. Call this before cutting the text."""
+    return _without_credentials(Redactor(secret_values()).data(text), is_request=False)
 
 
 def _without_credentials(text: str, is_request: bool) -> str:

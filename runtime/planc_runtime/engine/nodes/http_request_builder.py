@@ -6,6 +6,7 @@ from typing import Any
 
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.engine.nodes.template_rendering import plain, render_headers, render_template
+from planc_runtime.plan.excerpts import EXAMINED, redacted
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.undecodable_body import Undecodable
@@ -35,7 +36,6 @@ def describe_request(request: Http, scope: Scope) -> str:
 
 def quoted(response: Any) -> str:
     """Return the beginning of a response on one line."""
-    text = " ".join(
-        (str(response) if isinstance(response, str | Undecodable) else show(response)).split()
-    )
+    text = str(response) if isinstance(response, str | Undecodable) else show(response)
+    text = " ".join(redacted(text.lstrip()[:EXAMINED]).split())
     return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"

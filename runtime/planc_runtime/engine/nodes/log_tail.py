@@ -6,6 +6,8 @@ import os
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_runtime.plan.excerpts import redacted
+
 TAIL = 11
 """The number of lines that are shown. With their heading, they fit the terminal's evidence."""
 _SEARCHED_LINES = 50_000
@@ -46,14 +48,15 @@ def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
     from planc_runtime.checkers.log_exception_parser import fatal_exception
 
     lines = last_lines(log, _SEARCHED_LINES, start)
-    message = last_message(lines)
+    message = redacted(last_message(lines))
     if len(message) > _MAX_REASON:
         message = f"{message[:_MAX_REASON]}…"
-    return LogEnd(fatal_exception(lines, root), message, tuple(shorten_backtraces(lines)[-TAIL:]))
+    tail = tuple(map(redacted, shorten_backtraces(lines)[-TAIL:]))
+    return LogEnd(redacted(fatal_exception(lines, root)), message, tail)
 
 
 def excerpt(log: Path) -> list[str]:
     """Return the last lines of a log, with backtraces shortened."""
     from planc_runtime.checkers.log_backtraces import shorten_backtraces
 
-    return shorten_backtraces(last_lines(log, _SEARCHED_LINES))[-TAIL:]
+    return [*map(redacted, shorten_backtraces(last_lines(log, _SEARCHED_LINES))[-TAIL:])]

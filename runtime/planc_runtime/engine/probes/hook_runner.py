@@ -17,6 +17,7 @@ from planc_runtime.engine.probes.readiness import PAUSE, Readiness
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed
+from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.requests import Command, Http, Request, TcpOpen
 
 TIMEOUT = 60.0
@@ -74,7 +75,8 @@ class HookRunner:
             async with asyncio.timeout(TIMEOUT):
                 if isinstance(request, Command):
                     result = await self.commands.run_on_node(node, render_argv(request.text, scope))
-                    last = (result["errors"] or result["output"]).strip().rpartition("\n")[2]
+                    output = redacted(result["errors"] or result["output"])
+                    last = output.strip().rpartition("\n")[2]
                     detail = f": {last[:_MAX_QUOTED]}" if last and result["exit"] else ""
                     return result["exit"] == 0, f"exited with {result['exit']}{detail}"
                 assert isinstance(request, Http)

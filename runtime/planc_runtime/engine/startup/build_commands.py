@@ -18,9 +18,8 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
 from planc_runtime.errors import BuildFailed
 from planc_runtime.plan.entities import Service
-from planc_runtime.plan.environment_variables import secret_values
+from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.scope import Scope
-from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.program_lookup import on_path
 from planc_vocabulary.system_calls import locks
 
@@ -52,7 +51,7 @@ def build_once(service: Service, config: ScenarioConfig) -> None:
                 if not result.failure:
                     _announce(f"built {service.name} ({time.monotonic() - began:.1f} s)", config)
     if result.failure:
-        message = f"{subject} failed: `{shlex.join(argv)}` {result.failure}"
+        message = f"{subject} failed: `{redacted(shlex.join(argv))}` {result.failure}"
         raise BuildFailed(message, help=_excerpt(result.output, config.folder / "build.log"))
     config.built.add(argv)
 
@@ -81,7 +80,7 @@ def _program(service: Service, name: str, root: Path, subject: str) -> str:
 
 def _announce(text: str, config: ScenarioConfig) -> None:
     if (listener := config.options.progress) is not None:
-        listener({"kind": "image", "text": Redactor(secret_values()).data(text), "milestone": True})
+        listener({"kind": "image", "text": redacted(text), "milestone": True})
 
 
 def _excerpt(output: str, log: Path) -> str:
@@ -114,7 +113,7 @@ def _read(record: Path) -> BuildResult | None:
 
 def _write(record: Path, result: BuildResult) -> None:
     with suppress(OSError):
-        write_whole(record, json.dumps(Redactor(secret_values()).data(list(result))))
+        write_whole(record, json.dumps(result))
         for each in record.parent.glob("*.json"):
             if time.time() - each.stat().st_mtime > _RECORD_SECONDS:
                 each.unlink()

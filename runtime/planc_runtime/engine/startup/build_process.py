@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
+from planc_runtime.plan.excerpts import redacted
 from planc_vocabulary.text_sanitizer import strip_escapes
 
 _TIMEOUT = 1200
@@ -37,8 +38,10 @@ def run_build(argv: Sequence[str], folder: Path) -> BuildResult:
             failure = f"could not start: {error.strerror}"
         except subprocess.TimeoutExpired:
             failure = f"did not end within {_TIMEOUT} s"
-        log.seek(max(0, log.seek(0, os.SEEK_END) - _MAX_OUTPUT))
-        return BuildResult(failure, strip_escapes(log.read().decode("utf-8", "replace")))
+        if log.seek(max(0, log.seek(0, os.SEEK_END) - _MAX_OUTPUT)):
+            # The rest of a secret would not be recognized.
+            log.readline()
+        return BuildResult(failure, redacted(strip_escapes(log.read().decode("utf-8", "replace"))))
 
 
 def _run(argv: Sequence[str], folder: Path, log: int) -> int:

@@ -19,6 +19,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.lifecycle_settings import Dependency
 
 
@@ -94,7 +95,7 @@ class NodeStarter:
                 f"the setup command of node {node.display_name}: {error.message}"
             ) from None
         if result["exit"] != 0:
-            output = (result["errors"] or result["output"]).strip()
+            output = redacted(result["errors"] or result["output"]).strip()
             late_file = next((name for name in node.launch.files if name in output), "")
             raise CannotRun(
                 f"the setup command of node {node.display_name} ended with {result['exit']}: "

@@ -28,6 +28,7 @@ from planc_runtime.backends.docker.images.job import Job
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Build
 from planc_runtime.interfaces.images import ProjectRun
+from planc_runtime.plan.excerpts import redacted
 from planc_vocabulary.build_context import IgnoreRules, PatternError
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -197,13 +198,14 @@ class ImageBuilder:
         request = BuildRequest(self._build, archive, name, self._platform, tag)
         last: deque[str] = deque(maxlen=_SHOWN_LINES)
         try:
-            for line in filter(str.strip, build_tools.run_build(self._engine, request, self._job)):
+            lines = build_tools.run_build(self._engine, request, self._job)
+            for line in map(redacted, filter(str.strip, lines)):
                 last.append(sanitize(line))
                 self._job.detail(f"building {self._job.subject}: {line}")
         except BuildFailed as failure:
             self._job.check()
             errors = [line for line in last if line.startswith("ERROR: ")] or last or ["no output"]
-            cause = sanitize(str(failure)) or errors[-1].removeprefix("ERROR: ")
+            cause = sanitize(redacted(str(failure))) or errors[-1].removeprefix("ERROR: ")
             fix = next(fix for pattern, fix in _FIXES if re.search(pattern, cause, re.IGNORECASE))
             output = "".join(f"\n    {line}" for line in last)
             raise CannotRun(
