@@ -12,6 +12,7 @@ WIDTH = 240
 EXAMINED = 8192
 """The number of characters at the start of a text from which an excerpt is taken."""
 _HEAD, _TAIL = 4000, 12_000
+_COLOR = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _CREDENTIAL = re.compile(
     r"""(?ix)
     (?P<name> (?:pass(?:word|wd|phrase)|secret|token|jwt|(?:api|access|private)[_-]?key
@@ -42,6 +43,8 @@ def long_excerpt(text: str) -> str:
 
 def redacted(text: str) -> str:
     """Mask secrets and credentials in what a program wrote. Call this before cutting the text."""
+    # A colour may come between a name and its value.
+    text = _COLOR.sub("", text)
     return _without_credentials(Redactor(secret_values()).data(text), is_request=False)
 
 

@@ -6,7 +6,7 @@ import asyncio
 import os
 import sys
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -45,7 +45,7 @@ class SuiteCommand:
     _reports: Reports = field(init=False)
 
     def __post_init__(self) -> None:
-        self._reports = Reports(self.config.root)
+        self._reports = Reports(self.config.root, self.suite.name, self.config.options.run_id)
 
     @property
     def host(self) -> str:
@@ -59,16 +59,18 @@ class SuiteCommand:
         """Run the command until it ends, or `is_overdue` says so of its start. Raises CannotRun."""
         own, now = self.topology.nodes_of(self.suite.on.name), self.context.now
         nodes = [*own, *(each for each in self.topology.nodes() if each not in own)]
-        host, contacts, start = self.topology.world.host(self.host), list[float](), now()
+        host, contacts = self.topology.world.host(self.host), list[float]()
 
         def notify() -> None:
             contacts.append(now())
             self.contacted.set()
 
         parent = self.config.folder.absolute()
-        with TemporaryDirectory(prefix=".suite-", dir=parent, ignore_cleanup_errors=True) as folder:
+        private = TemporaryDirectory(prefix=".suite-", dir=parent, ignore_cleanup_errors=True)
+        with private as folder, closing(self._reports):
             junit = Path(folder, "junit.xml")
-            command = self._command(nodes, junit, Path(folder, "output"))
+            command = await self._command(nodes, junit, Path(folder, "output"))
+            start = now()
             try:
                 async with forwarding(host, nodes) if has_own_network(own) else nullcontext():
                     with watching_contact(host, own, notify):
@@ -76,10 +78,12 @@ class SuiteCommand:
             finally:
                 output = keep_output(command.output, self.config.folder / self.log, start)
                 self.contacted.set()
-            report = None if status is None else self._reports.read(command.argv, junit)
+            report = None if status is None else self._reports.read(status)
         return Execution(start, now(), min(contacts, default=None), status, report, output)
 
-    def _command(self, nodes: Sequence[ClusterNode], junit: Path, output: Path) -> HostCommand:
+    async def _command(
+        self, nodes: Sequence[ClusterNode], junit: Path, output: Path
+    ) -> HostCommand:
         root, what = self.config.root.absolute(), f"the workload {self.suite.name}"
         names = {**nodes[0].names(), "node": NodeSet((nodes[0],), single=True), "junit": str(junit)}
         scope = self.context.scope(names=names)
@@ -95,9 +99,9 @@ class SuiteCommand:
         except CannotRun as error:
             advice = "install it, or write its path from the project's root"
             raise CannotRun(error.message, help=_SHELL_HELP if "=" in name else advice) from None
-        arguments = self._reports.prepare(arguments, junit)
+        arguments = await self._reports.prepare(program, arguments, junit)
         settings = str(root), str(output), ",".join(hidden_variables(env))
-        output.touch()
+        output.touch()  # noqa: ASYNC240
         return HostCommand((*_LAUNCHER, *settings, program, *arguments), output, env=env)
 
     async def _wait_for(self, command: HostCommand, is_overdue: Callable[[], bool]) -> int | None:

@@ -28,6 +28,8 @@ def variables(
         "PYTHONUNBUFFERED": "1",
         # Otherwise `go test` repeats a cached result.
         "GOFLAGS": f"{os.environ.get('GOFLAGS', '')} -count=1".strip(),
+        # Otherwise jest-junit writes to the project, and parallel scenarios must take turns.
+        "JEST_JUNIT_OUTPUT_FILE": str(junit),
     }
     for node in reversed(nodes):
         for prefix in (node.cluster, f"{node.cluster}_{node.name}"):

@@ -46,6 +46,8 @@ class Execution:
     @property
     def doubt(self) -> str:
         """Why it shows nothing about the cluster, whatever its status is."""
+        if self.report and self.report.doubt:
+            return self.report.doubt
         if self.report and not (self.report.passed or self.report.failed):
             return "all its tests were skipped" if self.skipped else "it ran no test"
         return "it never connected to its cluster" if self.contact is None else ""

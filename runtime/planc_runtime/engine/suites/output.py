@@ -1,20 +1,18 @@
-"""Keeper of the output of a test command."""
+"""The redacted log of the output of a test command."""
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 from planc_runtime.plan.excerpts import redacted
 from planc_runtime.results.failure_text import EVIDENCE_LINES
 
-_COLOR = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _MAX_LOG = 4 << 20
 
 
 def keep_output(output: Path, log: Path, start: float) -> tuple[str, ...]:
     """Append the output of an execution to the workload's log, and return its last lines."""
-    text = redacted(_COLOR.sub("", output.read_text("utf-8", "replace")))
+    text = redacted(output.read_text("utf-8", "replace"))
     is_full = log.exists() and log.stat().st_size > _MAX_LOG
     with log.open("w" if is_full else "a", encoding="utf-8") as file:
         file.write("[earlier output was dropped]\n" * is_full)
