@@ -26,7 +26,9 @@ def plan(body="run tests"):
 
 
 def findings():
-    return [each for each in Path("plans").rglob("*.plan") if each.stem not in ("p", "shop")]
+    return [
+        each for each in Path("plans").rglob("*.plan") if each.stem not in ("p", "shop", "site")
+    ]
 
 
 @pytest.mark.parametrize(

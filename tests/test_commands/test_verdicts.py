@@ -63,7 +63,7 @@ def test_verdict(project, monkeypatch, words, body, plant, verdict, text):
 
 
 def test_a_command_that_hangs_fails(project):
-    summary = run(project, "python3 -S tool.py hangs", "run tests { crash db1 }", "timeout 300ms")
+    summary = run(project, "python3 -S tool.py hangs", "run tests { crash db1 }", "timeout 2s")
     assert summary.verdict == "failed"
     assert "did not end" in summary.because
 

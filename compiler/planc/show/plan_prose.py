@@ -63,7 +63,8 @@ class _PlanDescriber(StatementDescriber):
                 case m.Suite(name=name, cluster=cluster):
                     description.append(
                         f"`{name}` runs {self.code(each.command)} against `{cluster.name}`. "
-                        "It must pass, except under the faults of a run with a duration."
+                        "It must pass, except under the faults of a run with a duration. "
+                        "It may run once more against a broken stub, where it must fail."
                     )
                 case m.Mock():
                     description.append(f"The mock `{each.name}` replaces a service.")

@@ -14,8 +14,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.controls.controls_for_conditions import CallLog, LoggedCall
-from planc_runtime.controls.controls_for_properties import Derivation, property_of
-from planc_runtime.controls.defects.base import Defect
+from planc_runtime.controls.defects.base import Defect, Effect
 from planc_runtime.controls.interception import (
     ORIGIN,
     InterceptedConnection,
@@ -62,6 +61,19 @@ class Controller:
     @property
     def applies_defect(self) -> bool:
         return self._defect is not None
+
+    @property
+    def is_enabled(self) -> bool:
+        return self._enabled
+
+    @property
+    def breaks_commands(self) -> bool:
+        """Whether test commands are to be judged against a stub for their cluster."""
+        return self._defect is not None and self._defect.breaks_commands
+
+    def command_broken(self, workload: str, start: float) -> None:
+        assert self._defect is not None
+        self._defect.effects.append(Effect(start, self._defect.now(), Origin(workload)))
 
     @contextmanager
     def setup(self) -> Iterator[None]:
@@ -172,10 +184,14 @@ class Controller:
 
         A checker can take very long on the history of a defect that does not concern it.
         """
-        name = property_of(expectation)
-        if not self._survey or self._defect is None or name is None:
+        if not self._survey or self._defect is None:
             return False
-        return self._defect.settings.name not in PROPERTY_CONTROLS.get(name, ())
+        from planc_runtime.controls.controls_for_properties import property_of
+
+        name = property_of(expectation)
+        return name is not None and self._defect.settings.name not in PROPERTY_CONTROLS.get(
+            name, ()
+        )
 
     @contextmanager
     def check(
@@ -194,6 +210,7 @@ class Controller:
             self._record(self._run.line(location).number, expectation, window)
 
     def _record(self, line: int, expectation: Any, window: Window | None) -> None:
+        from planc_runtime.controls.controls_for_properties import Derivation
         from planc_runtime.controls.result_records import Check
 
         run, defect = self._run, self._defect

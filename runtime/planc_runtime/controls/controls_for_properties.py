@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.checkers import STREAM_PROPERTIES
+from planc_runtime.controls.controls_for_commands import CommandCheck, command_requirements
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
 from planc_runtime.controls.controls_for_flows import FlowCheck, flow_requirements
 from planc_runtime.controls.controls_for_invariants import InvariantCheck, invariant_requirements
@@ -60,6 +61,8 @@ class Derivation:
             return flow_requirements(expectation)
         if isinstance(expectation, InvariantCheck):
             return invariant_requirements(expectation, self._run)
+        if isinstance(expectation, CommandCheck):
+            return command_requirements(expectation, self._run)
         if not any(isinstance(part, RunExpectation) for part in subexpressions(expectation)):
             return condition_requirements(expectation, self._line, self._calls, self._run)
         match expectation:

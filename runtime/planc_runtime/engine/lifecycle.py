@@ -197,6 +197,8 @@ class Lifecycle:
         await check_hand_back(
             self.topology.world, self.config.declaration, self.recorder.summary, self.faults
         )
+        if completed:
+            await self.recovery.commands.verify_passes()
         self.outcome.conclude(unreached)
         with writing(self.config.folder):
             await self.controls.finish()

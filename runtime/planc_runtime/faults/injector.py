@@ -119,6 +119,8 @@ class FaultInjector:
         """The statements that became due here. The block reports those that it cuts off."""
         self.durations: list[Entry] = []
         """The faults that are to last for a stated time."""
+        self.load_start: asyncio.Future[float] | None = None
+        """The time before which no duration counts, if faults precede a load that starts slowly."""
 
     def end_at(self, until: float) -> None:
         """Set the end of the block."""
@@ -462,10 +464,13 @@ class FaultInjector:
         pending = self._pending
         entry = pending.add(fault.location, fault.describe(), once=_LATER_ROUND.get())
         entry.progress = f"it was healed before its {seconds:.3g} s were over"
-        lasted = self._timer(injected.since, seconds)
+        since = injected.since
+        if self.load_start is not None:
+            since = max(since, await asyncio.shield(self.load_start))
+        lasted = self._timer(since, seconds)
         entry.harmless = lambda: injected.record.end is not None or lasted()
         self.durations.append(entry)
-        await asyncio.sleep(max(0.0, injected.since + seconds - self._context.now()))
+        await asyncio.sleep(max(0.0, since + seconds - self._context.now()))
         pending.complete(entry)
         await self._faults.heal(injected)
 

@@ -9,7 +9,8 @@ import contextlib
 import contextvars
 import itertools
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import AbstractContextManager
 from random import Random
 from typing import Any
 
@@ -52,6 +53,7 @@ from planc_runtime.interfaces.backend import (
     RunningCommand,
     Settings,
 )
+from planc_runtime.interfaces.client_hosts import Capture
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
     ClockRule,
@@ -353,6 +355,16 @@ class DockerWorld(WatchedWorld):
     def calls(self) -> list[tuple[str, str]] | None:
         """See `ObservesCalls`."""
         return self.network.calls()
+
+    def capture(self, host: str) -> Capture:
+        """See `ControlsClientHosts`."""
+        return self.network.capture(host)
+
+    def substitutes(
+        self, host: str, addresses: Collection[str]
+    ) -> AbstractContextManager[Mapping[str, str]]:
+        """See `ControlsClientHosts`."""
+        return self.network.substitutes(host, addresses)
 
     def set_names(
         self,

@@ -9,7 +9,8 @@ import contextlib
 import contextvars
 import shutil
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -28,6 +29,7 @@ from planc_runtime.backends.local.network_setup import Network, open_network
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import UNPREPARED, Damage, FaultHandle, HostCommand, Settings
+from planc_runtime.interfaces.client_hosts import Capture
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
     ClockRule,
@@ -46,6 +48,7 @@ from planc_runtime.linux.process.child_crash_evidence import confirm_crash
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.process.server_children import ServerChildren
 from planc_runtime.linux.proxy.network import RedirectNetwork
+from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.io_steps import AT_STEP
@@ -292,6 +295,19 @@ class LocalWorld(WatchedWorld):
     def calls(self) -> list[tuple[str, str]] | None:
         """See `ObservesCalls`."""
         return self._network.calls() if isinstance(self._network, NetnsNetwork) else None
+
+    def capture(self, host: str) -> Capture | None:
+        """See `ControlsClientHosts`."""
+        return self._network.capture(host) if isinstance(self._network, NetnsNetwork) else None
+
+    def substitutes(
+        self, host: str, addresses: Collection[str]
+    ) -> AbstractContextManager[Mapping[str, str]]:
+        """See `ControlsClientHosts`."""
+        if isinstance(self._network, NetnsNetwork):
+            return self._network.substitutes(host, addresses)
+        # No host has this address of the range, and connections to it are not redirected.
+        return nullcontext({e: f"{e.rpartition('.')[0]}.{PROXY_OCTET}" for e in addresses})
 
     def set_names(
         self,

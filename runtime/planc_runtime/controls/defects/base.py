@@ -60,6 +60,11 @@ class Defect:
     async def finish(self) -> None:
         """Clean up after the last expectation."""
 
+    @property
+    def breaks_commands(self) -> bool:
+        """Whether it applies to test commands, whose requests do not pass through `handle`."""
+        return False
+
     def neutralized(self) -> str:
         """Return why the effects did not produce the defect, or an empty string if they did."""
         return ""

@@ -75,6 +75,10 @@ class _Selective(Defect):
 class ErrorResponses(_Selective):
     idle = "no request was answered"
 
+    @property
+    def breaks_commands(self) -> bool:
+        return self.settings.load and not self.settings.when
+
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
@@ -88,6 +92,10 @@ class ErrorResponses(_Selective):
 
 class Brownout(ErrorResponses):
     idle = "no workload request was sent after the baseline"
+
+    @property
+    def breaks_commands(self) -> bool:
+        return False
 
     def applies_to(self, request: Request) -> bool:
         active = bool(request.origin.workload) and _baseline_is_over(self)

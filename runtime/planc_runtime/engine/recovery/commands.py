@@ -39,6 +39,7 @@ class CommandRecovery:
     wait_ready: WaitReady
     recovered_at: float = 0.0
     """The start of the execution that completed the latest recovery, unless it was immediate."""
+    _suites: dict[SuiteRunner, None] = field(default_factory=dict)
     _judged_faults: dict[SuiteRunner, int] = field(default_factory=dict)
     _pending: set[SuiteRunner] = field(default_factory=set)
     """The commands that have yet to pass after their latest load."""
@@ -46,6 +47,7 @@ class CommandRecovery:
     async def after_block(self, suite: SuiteRunner) -> None:
         """Judge the executions of a block. Recovery waits if a fault outlasts the block."""
         healing = self._healing(suite)
+        self._suites[suite] = None
         if not await suite.conclude(healing.faults):
             return
         self._judged_faults.setdefault(suite, 0)
@@ -59,6 +61,13 @@ class CommandRecovery:
         for suite in self._judged_faults:
             if not self.recorder.has_failed:
                 await self._check(suite)
+
+    async def verify_passes(self) -> None:
+        """Withdraw the passes of commands that cannot fail. Nothing may be judged after this."""
+        if self._suites:
+            from planc_runtime.engine.suites.verification import verify_passes
+
+            await verify_passes(self._suites, self.recorder)
 
     def _healing(self, suite: SuiteRunner) -> Healing:
         return self.exemptions.healings.of(suite.cluster)
@@ -79,7 +88,7 @@ class CommandRecovery:
         last = suite.executions[-1]
         if missed:
             after = f"{self.retries.now() - healed:.0f} s after the last fault"
-            verdict = last.verdict(Result.FAILED, f"{after}, {last.describe(missed)}", missed)
+            verdict = suite.failure(last, f"{after}, ", missed)
             verdict = await self._controlled(suite, verdict) if suite.is_hunted else verdict
         else:
             verdict = suite.verdict_without_failures(last)
@@ -87,7 +96,7 @@ class CommandRecovery:
             excuse = Excuse(table.FAILS_WITHOUT_FAULT, node=suite.baseline.left_out_names)
             self.exemptions.announce(excuse, f"some tests of {suite.name}")
         data = {**verdict.data, LEFT_OUT: [*suite.baseline.left_out.items()]}
-        return suite.record(replace(verdict, data=data), Concern.LIVENESS)
+        return suite.record(replace(verdict, data=data), suite.site(Concern.LIVENESS))
 
     async def _missed_since(self, suite: SuiteRunner, healed: float) -> set[str]:
         """Return the tests that fail at the end of the load, and then until the bound."""
@@ -139,7 +148,7 @@ class CommandRecovery:
             if each.cluster == suite.cluster or each.declaration.depends
         ]
         last = suite.executions[-1]
-        if not suite.was_interrupted or last.status is None or last.contact is None:
+        if not suite.was_interrupted or last.status is None or last.traffic.contact is None:
             return failure
         for node in callers:
             await node.kill()

@@ -10,9 +10,10 @@ from dataclasses import dataclass
 from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.healing import Healings, end_of, has_exited
+from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.failed_steps import StepEnding
+from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases

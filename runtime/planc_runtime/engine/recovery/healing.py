@@ -11,7 +11,8 @@ from math import inf
 from planc_runtime.engine.nodes.cluster_links import observed_calls
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
+from planc_runtime.engine.state.fault_periods import end_of
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_vocabulary.faults import HEALED_BY_START
 
@@ -88,12 +89,6 @@ class Healings:
                 used.add(node)
                 pending += uses[node]
         return used
-
-
-def end_of(fault: ActiveFault) -> float:
-    if fault.record.end is not None:
-        return fault.record.end
-    return fault.record.start if fault.kind in INSTANT_FAULTS else inf
 
 
 def has_exited(node: ClusterNode) -> bool:

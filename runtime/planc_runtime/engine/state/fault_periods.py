@@ -22,14 +22,17 @@ def fault_periods(faults: ActiveFaults, *, only_at_steps: bool = False) -> list[
 
 
 def periods_of(faults: Iterable[ActiveFault]) -> list[Period]:
-    periods = []
-    for fault in faults:
-        start, end = fault.record.start, fault.record.end
-        if end is None:
-            end = start if fault.kind in INSTANT_FAULTS else inf
-        if fault.record.hold is not InjectionStatus.SKIPPED:
-            periods.append(Period(start, end + SETTLE))
-    return periods
+    return [
+        Period(each.record.start, end_of(each) + SETTLE)
+        for each in faults
+        if each.record.hold is not InjectionStatus.SKIPPED
+    ]
+
+
+def end_of(fault: ActiveFault) -> float:
+    if fault.record.end is not None:
+        return fault.record.end
+    return fault.record.start if fault.kind in INSTANT_FAULTS else inf
 
 
 def overlaps_any(start: float, end: float, periods: Iterable[Period]) -> bool:

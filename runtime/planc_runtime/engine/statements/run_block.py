@@ -26,7 +26,7 @@ from planc_runtime.engine.state.version_switches import aligns_loads
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.active_fault_registry import uninterruptible
+from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
@@ -36,6 +36,7 @@ from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
+from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.suites.runner import SuiteRunner
@@ -106,7 +107,16 @@ def _only_arms(planned: tuple[float, Sequence[Action]]) -> bool:
 
 def _only_injects(planned: tuple[float, Sequence[Action]]) -> bool:
     begin, actions = planned
-    return begin == 0 and all(isinstance(each, Fault) for each in actions)
+    return begin == 0 and all(map(_outlasts_statement, actions))
+
+
+def _outlasts_statement(action: Action) -> bool:
+    """An upgrade or a cut would be over before the load starts."""
+    if not isinstance(action, Fault):
+        return False
+    fault = FAULTS[action.kind]
+    is_over = fault.ends_itself or not (fault.lasts or action.kind in INSTANT_FAULTS)
+    return is_triggered(action) or not is_over
 
 
 class BlockRunner:
@@ -216,16 +226,24 @@ class BlockRunner:
                 # A trigger must not miss the first operation of the load, and a suite that runs
                 # once must not get ahead of its faults.
                 is_early = _only_injects if suites and seconds is None else _only_arms
+                if suites:
+                    running.injector.load_start = asyncio.get_running_loop().create_future()
                 for begin, actions in filter(is_early, block.planned):
                     await running.at(begin, actions, list(map(running.injector.plan, actions)))
                 ended = asyncio.Event()
                 commands = [group.create_task(each.drive(ended)) for each in suites]
-                if suites and seconds is not None:
+                unwatched = monitors
+                if (load_start := running.injector.load_start) is not None:
                     # A test tool can take seconds to send its first request.
+                    unwatched = []
+                    for monitor in monitors:
+                        running.spawn(monitor.watch())
                     for each in suites:
-                        await each.command.contacted.wait()
-                    record.start = self._context.now()
-                    running.injector.end_at(record.start + seconds)
+                        await each.started.wait()
+                    load_start.set_result(self._context.now())
+                    if seconds is not None:
+                        record.start = load_start.result()
+                        running.injector.end_at(record.start + seconds)
                 loads = []
                 if any(map(self._starts_slowly, workloads)):
                     # No fault may come before the load.
@@ -235,7 +253,7 @@ class BlockRunner:
                     record.start = self._phases.load_since = self._context.now()
                     length = math.inf if seconds is None else seconds
                     running.injector.end_at(record.start + length)
-                for monitor in monitors:
+                for monitor in unwatched:
                     running.spawn(monitor.watch())
                 for begin, actions in filterfalse(is_early, block.planned):
                     entries = [running.injector.plan(action) for action in actions]

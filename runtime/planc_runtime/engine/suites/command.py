@@ -6,7 +6,7 @@ import asyncio
 import os
 import sys
 from collections.abc import Callable, Sequence
-from contextlib import closing, nullcontext, suppress
+from contextlib import AsyncExitStack, closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -17,16 +17,19 @@ from planc_runtime.engine.nodes.template_rendering import render_argv, render_te
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.suites.contact import has_own_network, watching_contact
 from planc_runtime.engine.suites.environment import hidden_variables, variables
 from planc_runtime.engine.suites.execution import Execution
-from planc_runtime.engine.suites.localhost import forwarding
+from planc_runtime.engine.suites.localhost import forwarding, has_own_network
+from planc_runtime.engine.suites.observation import observing
 from planc_runtime.engine.suites.output import keep_output
 from planc_runtime.engine.suites.reports import Reports
+from planc_runtime.engine.suites.stub import Breakage, Stub
+from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import CanExec, HostCommand
 from planc_runtime.plan.entities import Suite
 from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.results.summary import NodeSummary
 
 _LAUNCHER = (sys.executable, "-I", "-S", str(Path(__file__).with_name("launcher.py")))
 _SHELL_OPERATORS = frozenset({"&&", "||", "|", ">", "2>&1"})
@@ -40,8 +43,8 @@ class SuiteCommand:
     config: ScenarioConfig
     topology: Topology
     context: EvalContext
-    contacted: asyncio.Event = field(default_factory=asyncio.Event)
-    """Set when an execution reaches the cluster, or ends."""
+    logs: list[NodeSummary]
+    """The scenario's logs besides those of its nodes."""
     _reports: Reports = field(init=False)
 
     def __post_init__(self) -> None:
@@ -52,34 +55,53 @@ class SuiteCommand:
         return f"client-{self.suite.name}-1"
 
     @property
-    def log(self) -> str:
-        return f"logs/{self.suite.name}.output.log"
+    def own_nodes(self) -> Sequence[ClusterNode]:
+        return self.topology.nodes_of(self.suite.on.name)
 
-    async def execute(self, is_overdue: Callable[[float], bool]) -> Execution:
+    def stub(self, breakage: Breakage) -> Stub:
+        return Stub(self.own_nodes, breakage)
+
+    async def execute(
+        self,
+        is_overdue: Callable[[float], bool],
+        stub: Stub | None = None,
+        on_traffic: Callable[[Traffic], None] = lambda _: None,
+    ) -> Execution:
         """Run the command until it ends, or `is_overdue` says so of its start. Raises CannotRun."""
-        own, now = self.topology.nodes_of(self.suite.on.name), self.context.now
+        own, now = self.own_nodes, self.context.now
         nodes = [*own, *(each for each in self.topology.nodes() if each not in own)]
-        host, contacts = self.topology.world.host(self.host), list[float]()
-
-        def notify() -> None:
-            contacts.append(now())
-            self.contacted.set()
-
+        world = self.topology.world
+        traffic = Traffic(frozenset(each.machine for each in own))
         parent = self.config.folder.absolute()
         private = TemporaryDirectory(prefix=".suite-", dir=parent, ignore_cleanup_errors=True)
         with private as folder, closing(self._reports):
             junit = Path(folder, "junit.xml")
             command = await self._command(nodes, junit, Path(folder, "output"))
             start = now()
-            try:
-                async with forwarding(host, nodes) if has_own_network(own) else nullcontext():
-                    with watching_contact(host, own, notify):
-                        status = await self._wait_for(command, lambda: is_overdue(start))
-            finally:
-                output = keep_output(command.output, self.config.folder / self.log, start)
-                self.contacted.set()
+            async with AsyncExitStack() as stack:
+                if stub is None:
+                    stack.enter_context(observing(world, self.host, nodes, traffic, on_traffic))
+                else:
+                    await stack.enter_async_context(stub.serving(world, self.host))
+                    command = stub.diverted(command)
+                if has_own_network(own):
+                    await stack.enter_async_context(forwarding(world.host(self.host), nodes))
+                try:
+                    status = await self._wait_for(command, lambda: is_overdue(start))
+                finally:
+                    output = keep_output(command.output, self._log(stub), start)
             report = None if status is None else self._reports.read(status)
-        return Execution(start, now(), min(contacts, default=None), status, report, output)
+        return Execution(start, now(), traffic, status, report, output)
+
+    def _log(self, stub: Stub | None) -> Path:
+        """The errors of a stub must not be mistaken for those of the cluster."""
+        name = self.suite.name
+        log = NodeSummary(name=name, log=f"logs/{name}.output.log")
+        if stub is not None:
+            log = NodeSummary(name=f"{name} against a stub", log=f"logs/{name}.stub.log")
+        if all(each.log != log.log for each in self.logs):
+            self.logs.append(log)
+        return self.config.folder / log.log
 
     async def _command(
         self, nodes: Sequence[ClusterNode], junit: Path, output: Path

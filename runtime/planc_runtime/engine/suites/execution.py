@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.suites.junit import Report
+from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.results.failure_text import EVIDENCE_LINES
 from planc_vocabulary.result_kinds import ResultKind
@@ -20,8 +21,7 @@ _NAMED, _WIDTH = 3, 200
 class Execution:
     start: float
     end: float
-    contact: float | None
-    """When the workload's cluster first answered it."""
+    traffic: Traffic
     status: int | None
     """None if it did not end in time."""
     report: Report | None
@@ -39,24 +39,32 @@ class Execution:
 
     @property
     def passed(self) -> set[str]:
-        if self.contact is None:
-            return set()
+        return set() if self.traffic.contact is None else self.claimed
+
+    @property
+    def claimed(self) -> set[str]:
+        """The tests that passed according to the command, even if it never connected."""
         return {COMMAND, *(self.report.passed if self.report else ())} - self.failed
+
+    @property
+    def has_tests(self) -> bool:
+        return self.report is None or bool(self.report.passed or self.report.failed)
 
     @property
     def doubt(self) -> str:
         """Why it shows nothing about the cluster, whatever its status is."""
         if self.report and self.report.doubt:
             return self.report.doubt
-        if self.report and not (self.report.passed or self.report.failed):
+        if not self.has_tests:
             return "all its tests were skipped" if self.skipped else "it ran no test"
-        return "it never connected to its cluster" if self.contact is None else ""
+        return "it never connected to its cluster" if self.traffic.contact is None else ""
 
-    def misses(self, required: set[str]) -> set[str]:
+    def misses(self, required: set[str], *, as_claimed: bool = False) -> set[str]:
         """Return the required tests that did not pass."""
-        missed = required - self.passed
+        passed = self.claimed if as_claimed else self.passed
+        missed = required - passed
         # A name may contain a random value, so a new test can stand for one that is absent.
-        is_renamed = len(self.passed - required) >= len(missed)
+        is_renamed = len(passed - required) >= len(missed)
         return missed & (self.failed | self.skipped) if is_renamed else missed
 
     def describe(self, tests: Collection[str]) -> str:

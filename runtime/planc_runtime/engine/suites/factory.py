@@ -1,8 +1,9 @@
-"""Factory of the runner of a suite, which registers its host and its log."""
+"""Factory of the runner of a suite, which registers its host."""
 
 from __future__ import annotations
 
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -15,7 +16,6 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.interfaces.targets import InjectsThroughHooks, ManagesPods
 from planc_runtime.plan.entities import Suite
-from planc_runtime.results.summary import NodeSummary
 from planc_vocabulary.platform_support import with_backend
 
 
@@ -27,6 +27,7 @@ async def open_suite(
     recorder: Recorder,
     faults: ActiveFaults,
     overload: OverloadMonitor,
+    controls: Controller,
 ) -> SuiteRunner:
     """Raises NotSupported unless the backend runs this host's programs in its own test network."""
     world = topology.world
@@ -35,9 +36,8 @@ async def open_suite(
         advice = f"use {with_backend('local')} or {with_backend('docker')}"
         what = f"run the command of the workload {suite.name}: {advice}"
         raise NotSupported(world.name, what)
-    command = SuiteCommand(suite, config, topology, context)
+    command = SuiteCommand(suite, config, topology, context, recorder.summary.other_logs)
     world.host(command.host)
     topology.hosts[command.host] = None
     await faults.extend_to_new_hosts()
-    recorder.summary.other_logs.append(NodeSummary(name=suite.name, log=command.log))
-    return SuiteRunner(command, recorder, faults, overload)
+    return SuiteRunner(command, recorder, faults, overload, controls)

@@ -9,11 +9,17 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from contextvars import Context
 from functools import partial
+from ipaddress import ip_address
 
 from planc_runtime.engine.nodes.node import ClusterNode
 
 Targets = list[tuple[ClusterNode, int]]
 _CHUNK = 1 << 16
+
+
+def has_own_network(nodes: Sequence[ClusterNode]) -> bool:
+    """Return whether each host has its own `localhost`. Otherwise all share that of the user."""
+    return not any(ip_address(each.host).is_loopback for each in nodes)
 
 
 def _routes(nodes: Sequence[ClusterNode]) -> dict[int, Targets]:

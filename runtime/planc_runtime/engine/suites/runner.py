@@ -7,22 +7,28 @@ afterwards. A hunt requires only the tests that passed before the first fault.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.controls.controller import Controller
+from planc_runtime.controls.controls_for_commands import CommandCheck
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
 from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any, periods_of
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.suites import fault_meeting
 from planc_runtime.engine.suites.baseline import Baseline
 from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.execution import COMMAND, Execution, listed
+from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import UnusableSuite
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 
 _TIMEOUT = 300.0
@@ -33,19 +39,38 @@ _SAMPLES = 10
 _PAUSE = 0.05
 
 
+class Site(NamedTuple):
+    """The `run` to which a verdict belongs."""
+
+    location: SourceLocation | None
+    concern: Concern
+    check: CommandCheck
+
+
 @dataclass(eq=False, slots=True)
 class SuiteRunner:
     command: SuiteCommand
     recorder: Recorder
     faults: ActiveFaults
     overload: OverloadMonitor
+    controls: Controller
+    started: asyncio.Event = field(default_factory=asyncio.Event)
+    """Set when the times of the block begin to count."""
     location: SourceLocation | None = None
     """The latest `run` of the suite."""
     baseline: Baseline = field(default_factory=Baseline)
     _slowest: float = 0.0
     executions: list[Execution] = field(default_factory=list)
     """Those of the current or latest block."""
+    history: list[Execution] = field(default_factory=list)
+    """Those of the whole scenario."""
+    passes: list[tuple[Site, ExpectationSummary]] = field(default_factory=list)
+    earlier_checks: list[ExpectationSummary] = field(default_factory=list)
+    """The results that the scenario had before the first execution."""
+    _accepted: set[str] | None = None
+    """The tests that have passed in each execution on which a pass rests."""
     _block_start: float = 0.0
+    was_check: bool = False
     is_load: bool = False
     _may_meet_fault: bool = False
     """A fault of the running block may take effect before it is on record."""
@@ -73,18 +98,22 @@ class SuiteRunner:
     async def prepare(self, *, is_load: bool, has_statements: bool) -> None:
         """Learn which tests pass before the first fault. Raises UnusableSuite in a hunt."""
         self.is_load, self.executions = is_load, []
+        self.was_check |= not is_load
+        if not self.history:
+            self.earlier_checks = [*self.recorder.summary.expectations]
         if self.is_hunted:
             await self._sample(2 if is_load or has_statements else 0)
         elif is_load and has_statements and not (self.faults.all or self.baseline.executions):
             self._judge(await self.execute(), "before the faults, ", only_problems=True)
         self._block_start, self.executions = self._now(), []
         self._may_meet_fault = has_statements
-        self.command.contacted.clear()
+        self.started.clear()
 
     async def drive(self, ended: asyncio.Event) -> None:
         """The last execution outlasts the block, because a test that is killed cannot clean up."""
         self.recorder.emit("workload", name=self.name, phase="start")
         await self.execute()
+        self.started.set()
         while self.is_load and not ended.is_set():
             await asyncio.sleep(_PAUSE)
             await self.execute()
@@ -105,8 +134,9 @@ class SuiteRunner:
         return self.is_hunted or self.is_load
 
     async def execute(self) -> Execution:
-        execution = await self.command.execute(self._is_overdue)
+        execution = await self.command.execute(self._is_overdue, on_traffic=self._notice_start)
         self.executions.append(execution)
+        self.history.append(execution)
         periods = fault_periods(self.faults)
         if not (periods or self._may_meet_fault):
             self.baseline.add(execution)
@@ -114,6 +144,15 @@ class SuiteRunner:
         elif overlaps_any(execution.start, execution.end, periods):
             self.was_interrupted |= bool(execution.failed & self.baseline.required)
         return execution
+
+    def _notice_start(self, traffic: Traffic) -> None:
+        """Under a fault, the command may wait for any node, and only a later `at` may end that."""
+        if self.started.is_set():
+            return
+        active = [each for each in self.faults.all if each.record.end is None]
+        is_hidden = any(fault_meeting.hides_attempts(each, traffic) for each in active)
+        if is_hidden or (traffic.exchanges if active else traffic.use_of().spans):
+            self.started.set()
 
     def _is_overdue(self, start: float) -> bool:
         seconds, declared = _TIMEOUT, self.command.suite.timeout
@@ -127,18 +166,48 @@ class SuiteRunner:
 
     def _judge(self, execution: Execution, when: str = "", *, only_problems: bool = False) -> None:
         if missed := execution.failed | execution.misses(self.baseline.required):
-            verdict = execution.verdict(Result.FAILED, when + execution.describe(missed), missed)
+            verdict = self.failure(execution, when, missed)
         elif doubt := self._doubt(execution) or self._missed_fault(execution):
             verdict = execution.verdict(Result.INCONCLUSIVE, doubt)
         elif only_problems:
             return
         else:
-            verdict = Verdict(Result.PASSED, _passed(execution))
-        self.record(verdict, Concern.SAFETY)
+            verdict = self._pass(execution)
+        self.record(verdict, self.site(Concern.SAFETY))
+
+    def failure(self, execution: Execution, when: str, missed: set[str]) -> Verdict:
+        """Tests that cannot even be imported say nothing about the cluster."""
+        traffic, measured = execution.traffic, when + execution.describe(missed)
+        is_hidden = any(
+            fault_meeting.hides_attempts(each, traffic)
+            and overlaps_any(execution.start, execution.end, periods_of([each]))
+            for each in self.faults.all
+        )
+        # Without the packets, a refused connection looks like none.
+        is_hidden |= not traffic.is_exact and any(e.traffic.exchanges for e in self.history)
+        if traffic.exchanges or is_hidden:
+            return execution.verdict(Result.FAILED, measured, missed)
+        return execution.verdict(Result.INCONCLUSIVE, _tested_nothing(measured), missed)
+
+    def _pass(self, execution: Execution) -> Verdict:
+        claimed, errors = execution.claimed, sorted(execution.traffic.server_errors)
+        self._accepted = claimed if self._accepted is None else self._accepted & claimed
+        remarks = [
+            f"{self.name} passed, although {self.cluster} answered some of its requests with the "
+            f"status {each}"
+            for each in errors[:1]
+        ]
+        if not (self.is_load or execution.traffic.is_exact):
+            remarks += [
+                f"planc cannot tell whether a request of {self.name} met `{each.record.name}`, "
+                "because without network namespaces it sees only open connections"
+                for each in fault_meeting.faults_since(self.faults.all, self._block_start)
+            ]
+        return Verdict(Result.PASSED, _passed(execution), remarks=remarks)
 
     def _doubt(self, execution: Execution) -> str:
         if execution.doubt:
-            return f"the command tested nothing: {execution.doubt}"
+            return _tested_nothing(execution.doubt)
         if execution.skipped and self.faults.all and not self.baseline.executions:
             return (
                 f"a fault may be why tests were skipped: {listed(execution.skipped)}; "
@@ -147,17 +216,14 @@ class SuiteRunner:
         return ""
 
     def _missed_fault(self, execution: Execution) -> str:
-        for each in () if self.is_load else self.faults.windows():
-            is_early = each.end is not None and each.end < (execution.contact or 0.0)
-            if each.start >= self._block_start and (is_early or each.start > execution.end):
-                first, last = (
-                    e - self._block_start for e in (execution.contact or 0, execution.end)
-                )
-                return (
-                    f"the command did not meet `{each.name}`: it used the cluster from "
-                    f"{first:.1f} s to {last:.1f} s of the block"
-                )
-        return ""
+        faults = () if self.is_load else self._missed_faults([execution])
+        return next(iter(faults), "")
+
+    def _missed_faults(self, executions: Sequence[Execution]) -> Iterator[str]:
+        traffic = [each.traffic for each in executions]
+        for each in fault_meeting.faults_since(self.faults.all, self._block_start):
+            if fault_meeting.is_missed(each, traffic):
+                yield fault_meeting.describe_miss(each, traffic)
 
     def _judge_load(self, faults: Sequence[ActiveFault]) -> None:
         bound = recovery_bound(len(self.command.topology.nodes()))
@@ -165,6 +231,10 @@ class SuiteRunner:
         for each in self.executions:
             if not (self.has_failed or overlaps_any(each.start, each.end, excused)):
                 self._judge(each, "without a fault, ", only_problems=True)
+        if not self.has_failed and (miss := next(self._missed_faults(self.executions), None)):
+            self.recorder.summary.remarks.append(
+                f"only the recovery of {self.name} is judged, and {miss}"
+            )
         if (failed := [each for each in self.executions if each.failed]) and not self.has_failed:
             total = plural(len(self.executions), "execution")
             self.recorder.summary.remarks.append(
@@ -209,16 +279,51 @@ class SuiteRunner:
     def verdict_without_failures(self, execution: Execution) -> Verdict:
         if doubt := self._doubt(execution):
             return execution.verdict(Result.INCONCLUSIVE, doubt)
-        return Verdict(Result.PASSED, _passed(execution))
+        return self._pass(execution)
 
-    def record(self, verdict: Verdict, concern: Concern) -> None:
+    def site(self, concern: Concern) -> Site:
+        check = CommandCheck(self.name, self._block_start if self.is_load else None)
+        return Site(self.location, concern, check)
+
+    def record(self, verdict: Verdict, site: Site) -> None:
         self.has_failed |= verdict.result is not Result.PASSED
         # A hunt recognizes the same violation by its text, whichever load has shown it.
         text = f"{self.name} passes again"
         if self.is_hunted:
-            self.recorder.record_implicit(text, verdict, concern)
+            self.recorder.record_implicit(text, verdict, site.concern)
         else:
-            self.recorder.record_expectation(self.location, text, verdict, concern)
+            with self.controls.check(site.location, site.check):
+                self.recorder.record_expectation(site.location, text, verdict, site.concern)
+        if verdict.result is Result.PASSED:
+            self.passes.append((site, self.recorder.summary.expectations[-1]))
+
+    # --- for the check that it could have failed ---
+
+    def would_pass(self, execution: Execution) -> bool:
+        """Return whether the status and the report are as good as those that got a pass."""
+        required = self.baseline.required if self.is_judged_by_test else self._accepted
+        if execution.status is None or execution.misses(required or set(), as_claimed=True):
+            return False
+        if self.is_judged_by_test:
+            return not self.baseline.has_new_failures(execution)
+        return execution.has_tests and not execution.failed
+
+    def verdict_against_stub(self, execution: Execution) -> Verdict:
+        if self.would_pass(execution):
+            return Verdict(Result.PASSED, _passed(execution))
+        missed = execution.failed | execution.misses(self._accepted or set(), as_claimed=True)
+        return execution.verdict(Result.FAILED, execution.describe(missed), missed)
+
+    def withdraw_passes(self) -> list[Site]:
+        """Remove the command's passes from the summary, and return one site for each line."""
+        passes, self.passes = self.passes, []
+        results, withdrawn = self.recorder.summary.expectations, {id(each) for _, each in passes}
+        results[:] = [each for each in results if id(each) not in withdrawn]
+        return list({each.line: site for site, each in passes}.values())
+
+
+def _tested_nothing(reason: str) -> str:
+    return f"the command tested nothing: {reason}"
 
 
 def _passed(execution: Execution) -> str:

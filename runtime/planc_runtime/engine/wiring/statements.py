@@ -87,7 +87,7 @@ def build_statements(
         evidence.load_runner,
         values,
         startup.upgrader,
-        partial(_open_suite, run),
+        partial(_open_suite, run, requests),
         commands.after_block,
     )
     backlog = BacklogDrain(run.topology, context, oplog, phases, blocks, config.added)
@@ -143,7 +143,7 @@ def _injectors(
     )
 
 
-async def _open_suite(run: RunState, suite: Suite) -> SuiteRunner:
+async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> SuiteRunner:
     # Imported late, because few scenarios run a test suite.
     from planc_runtime.engine.suites.factory import open_suite
 
@@ -155,4 +155,5 @@ async def _open_suite(run: RunState, suite: Suite) -> SuiteRunner:
         run.recorder,
         run.faults,
         run.overload,
+        requests.controls,
     )

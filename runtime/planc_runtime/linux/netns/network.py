@@ -11,11 +11,12 @@ import os
 import socket
 import sys
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HOST, PROGRAM_PREFIX
+from planc_runtime.interfaces.client_hosts import Capture
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.netns import socket_factory
@@ -157,6 +158,22 @@ class NetnsNetwork:
         if called is None:
             return None
         return [(source, target) for source, targets in called.items() for target in targets]
+
+    def capture(self, host: str) -> Capture:
+        """See `ControlsClientHosts`."""
+        from planc_runtime.linux.netns.packet_capture import PacketCapture
+
+        factory = socket_factory.NetnsSocketFactory(self.rpc, host)
+        return PacketCapture(factory.descriptor(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
+
+    @contextlib.contextmanager
+    def substitutes(self, host: str, addresses: Collection[str]) -> Iterator[Mapping[str, str]]:
+        """See `ControlsClientHosts`."""
+        self.rpc.request("own_addresses", name=host, addresses=[*addresses], is_own=True)
+        try:
+            yield {each: each for each in addresses}
+        finally:
+            self.rpc.request("own_addresses", name=host, addresses=[*addresses], is_own=False)
 
     def set_names(
         self,

@@ -187,6 +187,12 @@ class NetnsServer:
         with namespaces.inside(self._bridge.hosts[name].network):
             return None, [socket.socket(family, type, proto).detach()]
 
+    def _do_own_addresses(self, name: str, addresses: list[str], is_own: bool) -> Reply:
+        """Deliver a host's packets for other hosts to itself. Those hosts notice nothing."""
+        for each in addresses:
+            self._bridge.hosts[name].interfaces.set_local(each, is_local=is_own)
+        return None, []
+
     def _do_listen(self, descriptor: int) -> Reply:
         """Accept another client connection, from a process that runs the clients of many hosts."""
         self._connections[descriptor] = socket.socket(fileno=descriptor)

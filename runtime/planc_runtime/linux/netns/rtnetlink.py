@@ -21,7 +21,7 @@ from planc_runtime.linux.netns.netlink import (
 LOOPBACK = 1
 """The index of the loopback interface, which is the same in every network namespace."""
 
-_NEWLINK, _GETLINK, _NEWADDR, _NEWROUTE, _NEWNEIGH = 16, 18, 20, 24, 28
+_NEWLINK, _GETLINK, _NEWADDR, _DELADDR, _NEWROUTE, _NEWNEIGH = 16, 18, 20, 21, 24, 28
 _IFF_UP = 1
 _NO_DUPLICATE_DETECTION = 2
 _BROADCAST = 4
@@ -95,6 +95,15 @@ class Interfaces(Netlink):
         if family == socket.AF_INET:
             body += attribute(_BROADCAST, _last_of(packed, prefix))
         self.request(_NEWADDR, CREATE | EXCLUSIVE, body, f"address {address}")
+
+    def set_local(self, address: str, *, is_local: bool) -> None:
+        """Add one address to the loopback interface, or remove it."""
+        family, packed = packed_address(address)
+        flags = _NO_DUPLICATE_DETECTION if family == socket.AF_INET6 else 0
+        body = struct.pack("=BBBBI", family, 8 * len(packed), flags, 0, LOOPBACK)
+        body += attribute(1, packed) + attribute(2, packed)
+        kind, how = (_NEWADDR, CREATE | EXCLUSIVE) if is_local else (_DELADDR, 0)
+        self.request(kind, how, body, f"address {address}")
 
     def add_route(self, index: int, network: str, prefix: int) -> None:
         """Add an on-link IPv4 route through an interface."""

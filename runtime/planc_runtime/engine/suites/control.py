@@ -1,0 +1,96 @@
+"""Check that a test command which has passed could also have failed.
+
+k6 without thresholds, or any command behind a pipe, exits with 0 whatever the cluster does. Unless
+the scenario's own executions decide, the command runs once more against a broken stub. That
+comes last, because the command may also change other clusters.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.suites.command import SuiteCommand
+from planc_runtime.engine.suites.execution import Execution
+from planc_runtime.engine.suites.stub import Breakage
+
+_FACTOR, _MARGIN = 1.5, 3.0
+"""A command that takes this much longer than before is retrying, so it has noticed the errors."""
+
+
+@dataclass(frozen=True, slots=True)
+class BlindPass:
+    """An execution that passed although its cluster did not work."""
+
+    execution: Execution
+    circumstance: str
+
+
+@dataclass(frozen=True, slots=True)
+class Control:
+    command: SuiteCommand
+    overload: OverloadMonitor
+    executions: Sequence[Execution]
+    """All of the scenario."""
+    passes: Callable[[Execution], bool]
+    """Whether an execution's status and tests would have been accepted."""
+    remarks: list[str]
+
+    async def blind_pass(self) -> BlindPass | None:
+        """Return the proof that the command cannot fail, if there is one. Raises CannotStub."""
+        if observed := self._observed():
+            return observed
+        for breakage in self._untried():
+            execution, breakage = await self.against(breakage)
+            if self.passes(execution):
+                return BlindPass(execution, f"against a stub that {breakage.value}")
+            if execution.status is None:
+                self.remarks.append(
+                    f"{self.command.suite.name} was still running after "
+                    f"{execution.end - execution.start:.0f} s against a stub that "
+                    f"{breakage.value}, so planc assumes that it retries and would fail"
+                )
+        return None
+
+    async def against(self, breakage: Breakage) -> tuple[Execution, Breakage]:
+        """Execute the command against a stub, and return the breakage that has decided."""
+        seconds = _FACTOR * max(each.end - each.start for each in self._passed) + _MARGIN
+
+        def is_overdue(start: float) -> bool:
+            return Patience(self.overload, start, seconds).is_over(self.command.context.now())
+
+        stub = self.command.stub(breakage)
+        execution = await self.command.execute(is_overdue, stub)
+        if breakage is Breakage.ERRORS and self.passes(execution) and not stub.has_requests:
+            # A test that only connects cannot notice an answer.
+            return await self.against(Breakage.REFUSALS)
+        return execution, breakage
+
+    @property
+    def _passed(self) -> list[Execution]:
+        return [each for each in self.executions if self.passes(each)] or [*self.executions]
+
+    def _observed(self) -> BlindPass | None:
+        cluster = self.command.suite.on.name
+        expects_answers = any(each.traffic.is_answered for each in self.executions)
+        for each in filter(self.passes, reversed(self.executions)):
+            traffic = each.traffic
+            if traffic.has_only_errors:
+                return BlindPass(each, f"while {cluster} answered only with the status 500")
+            is_unserved = traffic.contact is None or (expects_answers and not traffic.is_answered)
+            if traffic.is_exact and traffic.use_of().spans and is_unserved:
+                return BlindPass(each, f"while {cluster} answered none of its requests")
+        return None
+
+    def _untried(self) -> list[Breakage]:
+        passed = [each.traffic for each in self._passed]
+        # An earlier failure may have come from a refusal, while the command overlooks statuses.
+        knows_statuses = all(each.is_exact and not each.server_errors for each in passed)
+        knows_statuses &= not any(node.tls for node in self.command.own_nodes)
+        has_failed = any(e.traffic.exchanges and not self.passes(e) for e in self.executions)
+        untried = [] if has_failed and knows_statuses else [Breakage.ERRORS]
+        if any(each.is_answered and each.ends_unanswered for each in passed):
+            untried.append(Breakage.REFUSALS)
+        return untried

@@ -1,0 +1,67 @@
+"""Observer of a test command's packets, on the client host that only this command uses."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable, Sequence
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.suites.traffic import Traffic
+from planc_runtime.interfaces.client_hosts import Capture, Packet
+
+_STATUS = re.compile(rb"HTTP/1\.[01] ([2-5]\d\d)")
+
+
+class PacketTap:
+    def __init__(
+        self,
+        capture: Capture,
+        nodes: Sequence[ClusterNode],
+        traffic: Traffic,
+        now: Callable[[], float],
+    ) -> None:
+        """Of several nodes with one address, the first counts."""
+        self._capture, self._traffic, self._now = capture, traffic, now
+        self._hosts = {
+            address: node.machine
+            for node in reversed(nodes)
+            for address in (node.host, node.placement.address, node.placement.address6)
+        }
+        self._waiting: dict[tuple[str, tuple[int, int]], float] = {}
+        """For each connection, the time of a request that has no answer yet."""
+
+    def look(self) -> None:
+        """Add the packets since the last look to the traffic."""
+        offset = self._now() - time.time()
+        packets, has_gap = self._capture.read()
+        for each in packets:
+            if host := self._hosts.get(each.peer):
+                (self._sent if each.is_sent else self._received)(host, each, each.at + offset)
+        if has_gap:
+            # Their answers may be among the dropped packets.
+            self._waiting.clear()
+
+    def _sent(self, host: str, packet: Packet, at: float) -> None:
+        if packet.opens and host in self._traffic.own:
+            self._traffic.last_connect = at
+        if packet.opens or packet.head:
+            self._traffic.add(host, at, at)
+            self._waiting.setdefault((host, packet.ports), at)
+        if packet.closes:
+            # The last bytes may have needed no answer, so they were no wait.
+            self._waiting.pop((host, packet.ports), None)
+
+    def _received(self, host: str, packet: Packet, at: float) -> None:
+        traffic, connection = self._traffic, (host, packet.ports)
+        if packet.head or ((packet.opens or packet.closes) and connection in self._waiting):
+            traffic.add(host, self._waiting.pop(connection, at), at)
+        if host not in traffic.own:
+            return
+        # Other segments may belong to an earlier execution.
+        if traffic.contact is None and (packet.opens or packet.is_datagram):
+            traffic.contact = at
+        if packet.head:
+            traffic.last_answer = at
+            if status := _STATUS.match(packet.head):
+                traffic.statuses.add(int(status[1]))

@@ -1,0 +1,62 @@
+"""What one execution of a test command has sent to the nodes, and what they have answered."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from http import HTTPStatus
+from math import inf
+
+from planc_runtime.history.windows import Intervals
+
+_RESOLUTION = 0.005
+"""Exchanges that are closer than this are stored as one, which bounds the memory of a long load."""
+
+
+@dataclass(slots=True)
+class Traffic:
+    own: frozenset[str]
+    """The hosts of the workload's cluster. Only `exchanges` also covers the other nodes."""
+    is_exact: bool = True
+    """False if planc saw only open connections. They may be idle or those of another program, and
+    refused ones are missing."""
+    exchanges: dict[str, list[tuple[float, float]]] = field(
+        default_factory=lambda: defaultdict(list)
+    )
+    """For each host, the times of requests and of the waits for their answers."""
+    contact: float | None = None
+    """When the cluster first accepted a connection, or answered a datagram."""
+    last_connect: float = -inf
+    last_answer: float = -inf
+    statuses: set[int] = field(default_factory=set)
+    """Those of the answers in plain HTTP/1."""
+
+    def add(self, host: str, start: float, end: float) -> None:
+        spans = self.exchanges[host]
+        if spans and start <= spans[-1][1] + _RESOLUTION:
+            start, end = min(start, spans[-1][0]), max(end, spans.pop()[1])
+        spans.append((start, end))
+
+    def use_of(self, others: Collection[str] = ()) -> Intervals:
+        """Return when the command used its cluster, or some other hosts."""
+        hosts = {*self.own, *others}
+        return Intervals.union(span for each in hosts for span in self.exchanges.get(each, ()))
+
+    @property
+    def is_answered(self) -> bool:
+        return self.last_answer > -inf
+
+    @property
+    def ends_unanswered(self) -> bool:
+        """Whether the command got no answer after its last attempt to connect."""
+        return self.last_connect > self.last_answer
+
+    @property
+    def server_errors(self) -> set[int]:
+        return {each for each in self.statuses if each >= HTTPStatus.INTERNAL_SERVER_ERROR}
+
+    @property
+    def has_only_errors(self) -> bool:
+        """A test may expect a 503 under a fault, but a 500 is never the intended answer."""
+        return self.statuses == {HTTPStatus.INTERNAL_SERVER_ERROR}

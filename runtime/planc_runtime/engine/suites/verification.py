@@ -1,0 +1,72 @@
+"""Withdrawal of the passes of test commands that could not have failed, at a scenario's end."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.suites.control import BlindPass, Control
+from planc_runtime.engine.suites.runner import SuiteRunner
+from planc_runtime.engine.suites.stub import Breakage, CannotStub
+from planc_runtime.history.verdict import Result
+from planc_vocabulary.result_kinds import ResultKind
+
+_ADVICE = (
+    "make it exit with another status than 0 if a request fails; "
+    "k6 needs thresholds, and a pipe needs `bash -o pipefail`"
+)
+
+
+async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) -> None:
+    blind: dict[SuiteRunner, BlindPass] = {}
+    for runner in (each for each in runners if each.passes):
+        try:
+            if runner.controls.breaks_commands:
+                await _apply_defect(runner)
+            elif runner.controls.is_enabled or recorder.has_failed:
+                continue
+            elif found := await _control(runner).blind_pass():
+                blind[runner] = found
+        except CannotStub as obstacle:
+            recorder.summary.remarks.append(
+                f"planc cannot tell whether {runner.name} connects by itself and could have "
+                f"failed, because no stub can replace {runner.cluster}: {obstacle}"
+            )
+    withdrawn = {runner: runner.withdraw_passes() for runner in blind}
+    undecided = [each for each in blind if not _is_only_load(each, recorder)]
+    for runner, found in blind.items():
+        reason = f"it also passed {found.circumstance}"
+        if runner not in undecided:
+            recorder.summary.remarks.append(
+                f"{runner.name} cannot fail, so it counts only as load for the other checks, and "
+                f"its recovery was not checked: {reason}"
+            )
+            continue
+        measured = f"the command cannot fail: {reason}; {_ADVICE}"
+        verdict = found.execution.verdict(Result.INCONCLUSIVE, measured)
+        if runner.is_hunted:
+            verdict = replace(verdict, kind=ResultKind.SUITE_UNUSABLE)
+        for site in withdrawn[runner]:
+            runner.record(verdict, site)
+
+
+def _control(runner: SuiteRunner) -> Control:
+    remarks = runner.recorder.summary.remarks
+    return Control(runner.command, runner.overload, runner.history, runner.would_pass, remarks)
+
+
+def _is_only_load(runner: SuiteRunner, recorder: Recorder) -> bool:
+    """Return whether a load generator has served other checks, and its cluster answers again."""
+    earlier = {id(each) for each in runner.earlier_checks}
+    has_other_checks = any(id(each) not in earlier for each in recorder.summary.expectations)
+    return has_other_checks and not (runner.was_check or runner.history[-1].traffic.has_only_errors)
+
+
+async def _apply_defect(runner: SuiteRunner) -> None:
+    """Let the execution against the stub decide, for `--control error-responses`."""
+    execution, _ = await _control(runner).against(Breakage.ERRORS)
+    runner.controls.command_broken(runner.name, execution.start)
+    verdict = runner.verdict_against_stub(execution)
+    for site in runner.withdraw_passes():
+        runner.record(verdict, site)

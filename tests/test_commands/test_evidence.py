@@ -1,0 +1,181 @@
+"""A pass of a test command shows that it met its faults, and that it could have failed."""
+
+from __future__ import annotations
+
+import json
+import shutil
+
+import pytest
+from tests.support.running import ran
+
+from planc.cli.main import main
+from planc_runtime.engine.suites import control
+from planc_runtime.linux.detection import network_mode
+
+pytestmark = pytest.mark.system
+BROWSE = "python3 -S browse.py"
+MISSED, BLIND = "did not meet", "the command cannot fail"
+RESTART = "run tests for 500ms { crash web1 for 300ms }"
+needs_curl = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+
+
+@pytest.fixture
+def _namespaces():
+    if network_mode.select().name in (network_mode.LOOPBACK, network_mode.REDIRECT):
+        pytest.skip("needs network namespaces")
+
+
+@pytest.fixture(autouse=True)
+def _short_retries(monkeypatch):
+    monkeypatch.setattr(control, "_MARGIN", 1.0)
+
+
+def plan(command, body, settings="", more=""):
+    load = f'workload tests on site {{\n  command "{command}"\n  {settings}\n}}\n'
+    return f'plan "p"\nuse "site.plan"\n{load}{more}scenario "s" {{\n{body}\n}}\n'
+
+
+def judge(project, verdict, text, *parts, **options):
+    [summary] = ran(project, plan(*parts), on="local", **options)
+    assert summary.verdict == verdict, summary.because
+    assert text in "".join((summary.because, *summary.remarks))
+    return summary
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(
+    ("words", "faults", "verdict", "text"),
+    [
+        ("/ start", "at 300ms crash cache", "inconclusive", MISSED),
+        ("/ end 0.1 /", "at 300ms crash cache for 100ms", "inconclusive", "s after it"),
+        ("/ end", "at 300ms cut connections of web1", "inconclusive", MISSED),
+        ("retries / end /", "at 300ms cut connections of web1", "passed", ""),
+        ("/ start /", "at 300ms crash cache", "passed", ""),
+        ("/slow", "at 300ms crash cache for 100ms", "passed", ""),
+        ("0.5 / start /cached", "at 300ms crash cache", "failed", "status 1"),
+        ("0.5 /cached", "at 300ms crash cache", "inconclusive", MISSED),
+        ("0.5 /cached", "crash cache for 300ms", "failed", "status 1"),
+        ("0.5 /", "restart web1", "failed", "status 1"),
+        ("retries /", "crash web1 for 300ms", "passed", "assumes that it retries"),
+        ("retries /", "crash web1\nat 300ms start web1", "passed", ""),
+        ("unavailable /cached", "crash cache", "passed", "with the status 503"),
+    ],
+)
+def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
+    judge(project, verdict, text, f"{BROWSE} {words}", f"run tests {{\n{faults}\n}}")
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(
+    ("command", "body", "text"),
+    [
+        (f"{BROWSE} careless /", "run tests", "stub that answers every request with an error"),
+        (f"sh -c '{BROWSE} / | cat'", "run tests\nrun tests", "stub"),
+        (f"{BROWSE} careless /error", "run tests", "answered only with the status 500"),
+        (f"{BROWSE} careless /", RESTART, "answered none of its requests"),
+        (f"{BROWSE} lenient / start / /", "run tests { at 300ms crash web1 }", "refuses every"),
+        pytest.param("curl -s http://web1:8000", "run tests", "stub", marks=needs_curl),
+        pytest.param("curl -s localhost:8000", "run tests", "stub", marks=needs_curl),
+    ],
+)
+def test_a_command_that_cannot_fail_gets_no_pass(project, command, body, text):
+    summary = judge(project, "inconclusive", text, command, body)
+    assert BLIND in summary.because
+    assert {each.result for each in summary.expectations} == {"inconclusive"}
+
+
+@needs_curl
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(("flags", "verdict"), [("-s", "inconclusive"), ("-sf", "passed")])
+def test_the_stub_has_the_certificate_of_its_node(project, flags, verdict):
+    site = project / "plans/site.plan"
+    secured = 'env CERTIFICATE = "{tls.both}"\n  plant breaks'
+    text = site.read_text().replace("plant breaks", secured)
+    site.write_text(text.replace("http 8000", "http 8000 tls"))
+    command = f"curl {flags} --cacert '{{node.data}}/tls/ca.pem' {{url(node)}}"
+    judge(project, verdict, "", command, "run tests")
+
+
+@pytest.mark.usefixtures("_namespaces")
+def test_the_nodes_see_nothing_of_the_extra_execution(project):
+    summary = judge(project, "passed", "", f"{BROWSE} /", "run tests")
+    [served], [own], [extra] = (
+        [each.read_text() for each in project.rglob(f"logs/{name}")]
+        for name in ("web1.log", "tests.output.log", "tests.stub.log")
+    )
+    assert (served.count("GET /"), "failed" in own, "/ failed" in extra) == (1, False, True)
+    assert not summary.remarks
+
+
+@pytest.mark.usefixtures("_namespaces")
+def test_a_load_that_has_failed_needs_no_extra_execution(project):
+    judge(project, "passed", "only its recovery is judged", f"{BROWSE} /", RESTART)
+    assert not [*project.rglob("*.stub.log")]
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(
+    ("plant", "verdict", "text"),
+    [(None, "passed", "counts only as load"), ("breaks", "inconclusive", "status 500")],
+)
+def test_a_load_generator_can_serve_other_checks(project, plant, verdict, text):
+    body = f"{RESTART}\nexpect count(running(site)) == 1"
+    summary = judge(project, verdict, text, f"{BROWSE} careless /", body, plant=plant)
+    assert [each.result for each in summary.expectations].count("passed") == 1
+
+
+@pytest.mark.usefixtures("_namespaces")
+def test_a_hunt_cannot_use_a_command_that_cannot_fail(project):
+    body = f"tags serves-again\n{RESTART}"
+    summary = judge(project, "inconclusive", BLIND, f"{BROWSE} careless /", body)
+    assert summary.expectations[-1].kind == "suite_unusable"
+
+
+@pytest.mark.parametrize("mode", [None, network_mode.LOOPBACK])
+def test_tests_that_cannot_start_do_not_blame_the_cluster(project, monkeypatch, mode):
+    if mode:
+        monkeypatch.setenv(network_mode.VARIABLE, mode)
+    body = "run tests { crash cache }"
+    judge(project, "inconclusive", "never connected", "python3 -S missing.py", body)
+
+
+POLLER = f"""service poller {{
+  command "sh -c 'while :; do {BROWSE} careless / 0.05; echo polled; done'"
+  cwd     "{{project}}"
+  env     HOST = "{{site.web1.ip}}"
+  ready   log "polled" within 30s
+}}
+cluster pollers {{
+  nodes 1 of poller
+  depends on site
+}}
+"""
+
+
+@pytest.mark.parametrize("mode", [network_mode.LOOPBACK, network_mode.REDIRECT])
+@pytest.mark.parametrize(
+    ("command", "faults", "verdict", "text"),
+    [
+        ("sleep 0.5", "", "inconclusive", ""),
+        (f"{BROWSE} retries /", "{ crash web1 for 300ms }", "inconclusive", MISSED),
+        (f"{BROWSE} / start /", "{ at 200ms crash cache }", "passed", "cannot tell whether"),
+    ],
+)
+def test_without_namespaces(project, monkeypatch, mode, command, faults, verdict, text):
+    monkeypatch.setenv(network_mode.VARIABLE, mode)
+    if mode == network_mode.REDIRECT and not network_mode.probe(mode).capabilities:
+        pytest.skip("needs the proxy")
+    body = f"expect count(running(pollers)) == 1\nrun tests {faults}"
+    judge(project, verdict, text, command, body, "", POLLER)
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(
+    ("words", "status", "result"), [("/", 0, "detected"), ("careless /", 1, "survived")]
+)
+def test_the_controls_cover_a_command(project, words, status, result):
+    (project / "plans/p.plan").write_text(plan(f"{BROWSE} {words}", "run tests"))
+    assert main(["mutate", "--controls", "plans/p.plan"]) == status
+    matrix = json.loads((project / "reports/mutate/controls/matrix.json").read_text())
+    [pair] = matrix["scenarios"][0]["pairs"]
+    assert (pair["control"], pair["result"]) == ("error-responses", result)
