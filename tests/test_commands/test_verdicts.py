@@ -134,3 +134,26 @@ scenario "s" { run tests }
     [summary] = ran(project, text)
     assert summary.verdict == "skipped"
     assert "--on local" in summary.because
+
+
+def test_the_execution_against_the_stub_leaves_no_failure_in_the_project(project):
+    (project / "test_api.py").write_text(
+        "import socket\n"
+        "def test_it():\n"
+        "    connection = socket.create_connection(('localhost', 8000))\n"
+        "    connection.sendall(b'get\\n')\n"
+        "    assert connection.recv(9) == b'ok\\n'\n"
+    )
+    (project / "check.sh").write_text(f"{sys.executable} -m pytest --junitxml=out.xml | cat")
+    assert run(project, "sh check.sh").verdict == "passed"
+    assert "1 failed" in next(project.rglob("tests.stub.log")).read_text()
+    assert 'failures="0"' in (project / "out.xml").read_text()
+
+
+def test_tests_that_cannot_be_loaded_are_inconclusive(project):
+    (project / "conftest.py").write_text(
+        "import socket\nsocket.create_connection(('localhost', 8000)).close()\n"
+    )
+    (project / "test_api.py").write_text("import a_renamed_helper\n")
+    summary = run(project, f"{sys.executable} -m pytest")
+    assert (summary.verdict, "could not be loaded" in summary.because) == ("inconclusive", True)

@@ -91,6 +91,8 @@ class SuiteCommand:
                 finally:
                     output = keep_output(command.output, self._log(stub), start)
             report = None if status is None else self._reports.read(status)
+            if stub is not None:
+                self._reports.undo()
         return Execution(start, now(), traffic, status, report, output)
 
     def _log(self, stub: Stub | None) -> Path:

@@ -95,6 +95,12 @@ class Reports:
             self._learn(ran, shared)
         return whole.report(status)
 
+    def undo(self) -> None:
+        """Restore the project's reports, which a CI job may publish."""
+        assert self._execution is not None
+        for path in self._execution.changed_files():
+            self._execution.before.restore(path)
+
     def close(self) -> None:
         if self._turn is not None:
             self._turn.release()

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.controls.controller import Controller
@@ -23,12 +22,12 @@ from planc_runtime.engine.suites import fault_meeting
 from planc_runtime.engine.suites.baseline import Baseline
 from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.execution import COMMAND, Execution, listed
+from planc_runtime.engine.suites.passes import Passes, Site
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import UnusableSuite
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 
 _TIMEOUT = 300.0
@@ -37,14 +36,6 @@ _HANG_FACTOR, _HANG_MARGIN = 3, 10.0
 _SAMPLES = 10
 """The most executions in which a test that has stopped passing may turn out to be flaky."""
 _PAUSE = 0.05
-
-
-class Site(NamedTuple):
-    """The `run` to which a verdict belongs."""
-
-    location: SourceLocation | None
-    concern: Concern
-    check: CommandCheck
 
 
 @dataclass(eq=False, slots=True)
@@ -64,13 +55,8 @@ class SuiteRunner:
     """Those of the current or latest block."""
     history: list[Execution] = field(default_factory=list)
     """Those of the whole scenario."""
-    passes: list[tuple[Site, ExpectationSummary]] = field(default_factory=list)
-    earlier_checks: list[ExpectationSummary] = field(default_factory=list)
-    """The results that the scenario had before the first execution."""
-    _accepted: set[str] | None = None
-    """The tests that have passed in each execution on which a pass rests."""
+    passes: Passes = field(default_factory=Passes)
     _block_start: float = 0.0
-    was_check: bool = False
     is_load: bool = False
     _may_meet_fault: bool = False
     """A fault of the running block may take effect before it is on record."""
@@ -98,9 +84,8 @@ class SuiteRunner:
     async def prepare(self, *, is_load: bool, has_statements: bool) -> None:
         """Learn which tests pass before the first fault. Raises UnusableSuite in a hunt."""
         self.is_load, self.executions = is_load, []
-        self.was_check |= not is_load
         if not self.history:
-            self.earlier_checks = [*self.recorder.summary.expectations]
+            self.passes.earlier_results = [*self.recorder.summary.expectations]
         if self.is_hunted:
             await self._sample(2 if is_load or has_statements else 0)
         elif is_load and has_statements and not (self.faults.all or self.baseline.executions):
@@ -185,18 +170,24 @@ class SuiteRunner:
         )
         # Without the packets, a refused connection looks like none.
         is_hidden |= not traffic.is_exact and any(e.traffic.exchanges for e in self.history)
-        if traffic.exchanges or is_hidden:
+        # If the tests have loaded before, then it is the cluster that keeps them from it now.
+        is_unloaded = execution.has_only_unloaded and not self.baseline.required - {COMMAND}
+        if (traffic.exchanges or is_hidden) and not is_unloaded:
             return execution.verdict(Result.FAILED, measured, missed)
-        return execution.verdict(Result.INCONCLUSIVE, _tested_nothing(measured), missed)
+        unloaded = f"some tests of the command could not be loaded: {measured}"
+        reason = unloaded if is_unloaded else _tested_nothing(measured)
+        return execution.verdict(Result.INCONCLUSIVE, reason, missed)
 
     def _pass(self, execution: Execution) -> Verdict:
-        claimed, errors = execution.claimed, sorted(execution.traffic.server_errors)
-        self._accepted = claimed if self._accepted is None else self._accepted & claimed
-        remarks = [
-            f"{self.name} passed, although {self.cluster} answered some of its requests with the "
-            f"status {each}"
-            for each in errors[:1]
-        ]
+        self.passes.rest_on(execution.claimed)
+        remarks = []
+        if errors := execution.traffic.server_errors:
+            remarks.append(
+                f"{self.name} passed, although {self.cluster} answered some of its requests with "
+                f"the status {min(errors)}"
+            )
+        if execution.report and (repeated := execution.report.repeated):
+            remarks.append(f"tests of {self.name} passed only when repeated: {listed(repeated)}")
         if not (self.is_load or execution.traffic.is_exact):
             remarks += [
                 f"planc cannot tell whether a request of {self.name} met `{each.record.name}`, "
@@ -295,13 +286,13 @@ class SuiteRunner:
             with self.controls.check(site.location, site.check):
                 self.recorder.record_expectation(site.location, text, verdict, site.concern)
         if verdict.result is Result.PASSED:
-            self.passes.append((site, self.recorder.summary.expectations[-1]))
+            self.passes.entries.append((site, self.recorder.summary.expectations[-1]))
 
     # --- for the check that it could have failed ---
 
     def would_pass(self, execution: Execution) -> bool:
         """Return whether the status and the report are as good as those that got a pass."""
-        required = self.baseline.required if self.is_judged_by_test else self._accepted
+        required = self.baseline.required if self.is_judged_by_test else self.passes.tests
         if execution.status is None or execution.misses(required or set(), as_claimed=True):
             return False
         if self.is_judged_by_test:
@@ -311,15 +302,8 @@ class SuiteRunner:
     def verdict_against_stub(self, execution: Execution) -> Verdict:
         if self.would_pass(execution):
             return Verdict(Result.PASSED, _passed(execution))
-        missed = execution.failed | execution.misses(self._accepted or set(), as_claimed=True)
+        missed = execution.failed | execution.misses(self.passes.tests or set(), as_claimed=True)
         return execution.verdict(Result.FAILED, execution.describe(missed), missed)
-
-    def withdraw_passes(self) -> list[Site]:
-        """Remove the command's passes from the summary, and return one site for each line."""
-        passes, self.passes = self.passes, []
-        results, withdrawn = self.recorder.summary.expectations, {id(each) for _, each in passes}
-        results[:] = [each for each in results if id(each) not in withdrawn]
-        return list({each.line: site for site, each in passes}.values())
 
 
 def _tested_nothing(reason: str) -> str:

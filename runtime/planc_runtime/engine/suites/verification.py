@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.suites.control import BlindPass, Control
+from planc_runtime.engine.suites.passes import Site
 from planc_runtime.engine.suites.runner import SuiteRunner
 from planc_runtime.engine.suites.stub import Breakage, CannotStub
 from planc_runtime.history.verdict import Result
@@ -20,7 +21,7 @@ _ADVICE = (
 
 async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) -> None:
     blind: dict[SuiteRunner, BlindPass] = {}
-    for runner in (each for each in runners if each.passes):
+    for runner in (each for each in runners if each.passes.entries):
         try:
             if runner.controls.breaks_commands:
                 await _apply_defect(runner)
@@ -33,8 +34,9 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
                 f"planc cannot tell whether {runner.name} connects by itself and could have "
                 f"failed, because no stub can replace {runner.cluster}: {obstacle}"
             )
-    withdrawn = {runner: runner.withdraw_passes() for runner in blind}
-    undecided = [each for each in blind if not _is_only_load(each, recorder)]
+    results = recorder.summary.expectations
+    withdrawn = {runner: runner.passes.withdraw(results) for runner in blind}
+    undecided = [each for each in blind if not _is_only_load(each, withdrawn[each])]
     for runner, found in blind.items():
         reason = f"it also passed {found.circumstance}"
         if runner not in undecided:
@@ -56,11 +58,12 @@ def _control(runner: SuiteRunner) -> Control:
     return Control(runner.command, runner.overload, runner.history, runner.would_pass, remarks)
 
 
-def _is_only_load(runner: SuiteRunner, recorder: Recorder) -> bool:
+def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
     """Return whether a load generator has served other checks, and its cluster answers again."""
-    earlier = {id(each) for each in runner.earlier_checks}
-    has_other_checks = any(id(each) not in earlier for each in recorder.summary.expectations)
-    return has_other_checks and not (runner.was_check or runner.history[-1].traffic.has_only_errors)
+    if runner.history[-1].traffic.has_only_errors:
+        return False
+    is_load = all(each.check.load_start is not None for each in sites)
+    return is_load and bool(runner.passes.later_results(runner.recorder.summary.expectations))
 
 
 async def _apply_defect(runner: SuiteRunner) -> None:
@@ -68,5 +71,5 @@ async def _apply_defect(runner: SuiteRunner) -> None:
     execution, _ = await _control(runner).against(Breakage.ERRORS)
     runner.controls.command_broken(runner.name, execution.start)
     verdict = runner.verdict_against_stub(execution)
-    for site in runner.withdraw_passes():
+    for site in runner.passes.withdraw(runner.recorder.summary.expectations):
         runner.record(verdict, site)
