@@ -10,12 +10,15 @@ import socket
 import ssl
 import subprocess
 import sys
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from xml.etree import ElementTree
 
 import httpx
 import pytest
+
+from planc.live.channel import Channel
+from planc.live.held_cluster import HeldCluster, Unresponsive
 
 pytestmark = pytest.mark.system
 
@@ -103,14 +106,46 @@ def test_each_failed_scenario_is_held_and_keeps_its_verdict(project):
     assert [(len(each["expectations"]), each["faults"]) for each in stored] == [(1, [])] * 2
 
 
-def test_the_fixture_judges_a_users_tests(project):
-    command = [sys.executable, "-m", "pytest", "user_tests.py", "--junitxml=out.xml"]
-    command += ["--planc-coverage", f"--basetemp={project.parent / 'tmp'}"]
+def run_pytest(project, *arguments):
+    """Return the output, the number of tests, and the messages of those that failed."""
+    command = [sys.executable, "-m", "pytest", *arguments, "--junitxml=out.xml"]
+    command += [f"--basetemp={project.parent / 'tmp'}"]
     # The test suite turns off the asynchronous plug-ins.
     env = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST_")}
     output = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True).stdout
     cases = list(ElementTree.parse(project / "out.xml").iter("testcase"))
-    failures = {case.get("name"): each.get("message") for case in cases for each in case}
+    failed = ((case, each) for case in cases for each in case if each.tag != "skipped")
+    return output, len(cases), {case.get("name"): each.get("message") for case, each in failed}
+
+
+def test_a_block_must_meet_its_fault(project):
+    output, count, failures = run_pytest(project, "block_tests.py")
+    reasons = {
+        "test_wrong_needs_the_cache": "keeps its nodes down",
+        "test_wrong_silent[restart cache]": "sent nothing",
+        "test_wrong_silent[pause api]": "sent nothing",
+        "test_wrong_late[heal]": "before the block sent its first request",
+        r"test_wrong_late[start cache\ncall pages.home() on api]": "before the block sent",
+        "test_wrong_over[restart each of pair]": "ended before the block began",
+        "test_wrong_over[send WINCH to api]": "ended before the block began",
+        r"test_wrong_over[crash api\nheal]": "ended before the block began",
+        "test_wrong_no_node": "was skipped",
+        "test_wrong_fixture": "sent nothing",
+    }
+    assert (count, failures.keys()) == (21, reasons.keys()), output
+    assert all(text in failures[name] for name, text in reasons.items()), output
+    warned = re.findall(r"^block_tests.py::(\w+)$", output, re.MULTILINE)
+    assert warned == ["test_doubtful_program", "test_doubtful_log"], output
+
+
+def test_a_request_to_a_session_that_hangs_is_given_up(tmp_path, monkeypatch):
+    monkeypatch.setattr("planc.live.held_cluster.SILENCE", 0)
+    with closing(Channel()) as channel, pytest.raises(Unresponsive, match="has not responded"):
+        HeldCluster(channel, tmp_path, is_remote=False).flush()
+
+
+def test_the_fixture_judges_a_users_tests(project):
+    output, count, failures = run_pytest(project, "user_tests.py", "--planc-coverage")
     reasons = {
         "test_wrong_idle": "had no effect",
         "test_wrong_duration": "ended before the block began",
@@ -119,7 +154,7 @@ def test_the_fixture_judges_a_users_tests(project):
         "test_wrong_expectation": '"other"',
         "test_wrong_exit": "exit status 7",
     }
-    assert (len(cases), failures.keys()) == (13, reasons.keys()), output
+    assert (count, failures.keys()) == (13, reasons.keys()), output
     assert all(text in failures[name] for name, text in reasons.items()), output
     assert re.search(r"Captured log of api in shop -+\n.*GET /", output)
     lines = ElementTree.parse(project / "reports/.fixtures/_coverage/coverage.xml")

@@ -99,8 +99,11 @@ class ClusterConsole:
         for text, cause in cluster.exits:
             self._had_problems |= not cause
             _print(f"{text} ({cause})" if cause else text)
+        for text in cluster.warnings:
+            _print(f"warning: {text}")
         cluster.logs.clear()
         cluster.exits.clear()
+        cluster.warnings.clear()
 
 
 def _row(cluster: HeldCluster, node: HeldNode) -> str:

@@ -11,12 +11,14 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Any, TypeVar
 
+from planc.live.failed_connects import failed_connects
 from planc.live.loopback_port import LoopbackPort
 from planc_runtime.remote.protocol import Message
-from planc_runtime.remote.tunnel import HeldNode, Tunnel
+from planc_runtime.remote.tunnel import Contact, HeldNode, Tunnel
 from planc_vocabulary.system_calls.resources import allow_many_descriptors
 
 T = TypeVar("T")
+_REFUSAL_POLL = 0.1
 
 
 class Channel:
@@ -29,13 +31,16 @@ class Channel:
         self._ports: dict[tuple[str, int], LoopbackPort] = {}
         self._up: set[str] = set()
         self._numbers = itertools.count()
+        self._failed_connects: int | None = None
         self._loop = asyncio.SelectorEventLoop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
         self._tunnel = self._call(Tunnel.over(own))
         self._reading = asyncio.run_coroutine_threadsafe(self._read(), self._loop)
+        self._loop.call_soon_threadsafe(self._poll_refusals)
 
     def send(self, kind: str, **fields: object) -> None:
+        self._loop.call_soon_threadsafe(self._report_refusals)
         self._loop.call_soon_threadsafe(partial(self._tunnel.send, kind, **fields))
 
     def forward(self, host: str, port: int) -> int:
@@ -68,7 +73,19 @@ class Channel:
         finally:
             self.inbox.put(Message("released", {}, b""))
 
+    def _poll_refusals(self) -> None:
+        self._report_refusals()
+        self._loop.call_later(_REFUSAL_POLL, self._poll_refusals)
+
+    def _report_refusals(self) -> None:
+        """Tell the cluster if the port of a node that is down may have refused a connection."""
+        before, self._failed_connects = self._failed_connects, failed_connects()
+        has_closed_port = not all(port.is_listening for port in self._ports.values())
+        if has_closed_port and (before is None or before != self._failed_connects):
+            self._tunnel.send("contact", contact=Contact.POSSIBLE)
+
     def _follow(self, nodes: list[HeldNode]) -> None:
+        self._report_refusals()
         self._up = {each["host"] for each in nodes if each["is_up"]}
         for (host, _), port in self._ports.items():
             port.follow(is_up=host in self._up)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from queue import Empty
 from typing import Any
@@ -14,15 +16,21 @@ from planc.live.channel import Channel
 from planc.live.loopback_port import LOOPBACK
 from planc.live.statement_compiler import CompileError, StatementCompiler
 from planc_runtime.remote.protocol import Message
-from planc_runtime.remote.tunnel import HeldNode
+from planc_runtime.remote.tunnel import Contact, HeldNode
 from planc_vocabulary.port_selection import port_number
 
 POLL = 0.05
 _AUTHORITY = "ca.pem"
+SILENCE = 120.0
+"""Seconds without any message, after which a request is given up. A heartbeat comes each second."""
 
 
 class Released(Exception):
     """The cluster is no longer held, because of an interrupt or the end of its session."""
+
+
+class Unresponsive(UsageError):
+    """The process that holds the cluster hangs, so no further request can succeed."""
 
 
 class HeldCluster:
@@ -37,31 +45,61 @@ class HeldCluster:
         """Hosts with pieces of their logs. The user removes what it has handled."""
         self.exits: list[tuple[str, str]] = []
         """The same for exits, each with the part of the plan that allows it, if any."""
+        self.warnings: list[str] = []
+        """The same for doubts about a pass."""
+        self.hints: list[str] = []
+        """The same for what may explain a failure."""
+        self._has_invariant = False
+        self._last_heard = 0.0
         self.on_news: Callable[[], None] = lambda: None
         self.is_interrupted = False
         """A signal handler or another thread may set this."""
         self.has_ended = False
 
-    def execute(self, number: int, text: str, *, must_last: bool = False) -> list[str]:
-        """Run statements under a new number, and return their problems."""
+    def execute(self, number: int, text: str, *, is_block: bool = False) -> list[str]:
+        """Run statements under a new number, and return their problems.
+
+        The faults of a block must last until `leave`.
+        """
         text = text.replace("\r\n", "\n").strip()
         try:
-            code, clusters = self.compiler.compile(text)
+            compiled = self.compiler.compile(text, is_block=is_block)
         except CompileError as error:
             return [str(error)]
-        problems = self._request(
-            "execute", number=number, code=code, clusters=clusters, must_last=must_last
+        request = partial(
+            self._request, number=number, code=compiled.code, clusters=compiled.clusters
         )
+        if compiled.checks_first:
+            self.report(Contact.CERTAIN)
+        if is_block:
+            problems = request("enter", text=text, is_restart=compiled.is_restart)
+        else:
+            problems = request("execute")
+            if compiled.checks:
+                self.report(Contact.CERTAIN)
+        self._has_invariant |= compiled.has_invariant
         if not problems:
             self.compiler.earlier[text] = None
         return problems
 
-    def undo(self, numbers: Iterable[int]) -> list[str]:
-        return self._request("undo", numbers=list(numbers))
+    def leave(self, number: int, *, is_judged: bool) -> list[str]:
+        """Heal the faults of a block. If it is judged, the test must have met them."""
+        if self._has_invariant:
+            self.report(Contact.POSSIBLE)
+        return self._request("leave", number=number, is_judged=is_judged)
+
+    def report(self, contact: Contact) -> None:
+        """Credit the open blocks with a use of the cluster that no connection shows."""
+        self._channel.send("contact", contact=contact)
+
+    def flush(self) -> list[str]:
+        """Wait for all earlier output."""
+        return self._request("flush")
 
     def check(self, numbers: Iterable[int]) -> list[str]:
         """Undo some statements, conclude `always` and `never`, and forget all variables."""
         self.compiler.earlier.clear()
+        self._has_invariant = False
         return self._request("check", numbers=list(numbers))
 
     def label(self, node: HeldNode) -> str:
@@ -123,11 +161,17 @@ class HeldCluster:
 
     def _request(self, kind: str, **fields: object) -> list[str]:
         self._channel.send(kind, **fields)
+        self._last_heard = time.monotonic()
         while (reply := self.poll(POLL)) is None:
-            pass
+            if time.monotonic() - self._last_heard > SILENCE:
+                raise Unresponsive(
+                    f"the process that holds the cluster has not responded for {SILENCE:g} s",
+                    "check that the host is not out of memory or CPU, and run it again",
+                )
         return list(reply.fields["problems"])
 
     def _apply(self, kind: str, fields: dict[str, Any]) -> None:
+        self._last_heard = time.monotonic()
         match kind:
             case "held":
                 self.scenario = fields
@@ -141,6 +185,10 @@ class HeldCluster:
                     self._copy_log(self.on_host(fields["host"]), fields["text"])
             case "exited":
                 self.exits.append((fields["text"], fields["cause"]))
+            case "warning":
+                self.warnings.append(fields["text"])
+            case "hint":
+                self.hints.append(fields["text"])
             case "released":
                 self.has_ended = True
 

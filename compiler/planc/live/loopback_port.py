@@ -18,16 +18,16 @@ class LoopbackPort:
         self._on_connection = on_connection
         self._socket = _bound(0)
         self.number: int = self._socket.getsockname()[1]
-        self._is_listening = False
+        self.is_listening = False
 
     def follow(self, *, is_up: bool) -> None:
-        if is_up and not self._is_listening:
+        if is_up and not self.is_listening:
             self._socket.listen(socket.SOMAXCONN)
             asyncio.get_running_loop().add_reader(self._socket, self._accept)
-        elif self._is_listening and not is_up:
+        elif self.is_listening and not is_up:
             self.close()
             self._socket = _bound(self.number)
-        self._is_listening = is_up
+        self.is_listening = is_up
 
     def close(self) -> None:
         asyncio.get_running_loop().remove_reader(self._socket)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple, get_args
 
 from planc import model as m
 from planc.analysis.scenario_dependencies import dependencies_of
@@ -21,6 +22,24 @@ from planc.source.load import decode
 from planc.syntax import nodes as n
 
 _TYPED = "<statement>"
+_CHANGES = (m.FaultInjection, m.FaultUse, m.Heal)
+_CHECKS = (
+    *get_args(m.Call),
+    *(m.Run, m.WaitUntil, m.Eventually, m.Stays, m.Explore, m.Play, m.Expect),
+)
+
+
+class Compiled(NamedTuple):
+    code: str
+    clusters: dict[str, str]
+    """Its variables that name clusters."""
+    checks_first: bool
+    """Whether it uses or inspects the cluster before it changes a fault."""
+    checks: bool
+    """Whether it does so at all."""
+    has_invariant: bool
+    is_restart: bool
+    """Whether the code is only the first half of a restart."""
 
 
 class CompileError(Exception):
@@ -93,8 +112,8 @@ class StatementCompiler:
         self.plan = self._analyse(opening, "")[1]
         self._increments = Increments(self._path, self.plan.scenarios[0])
 
-    def compile(self, text: str) -> tuple[str, dict[str, str]]:
-        """Return the code, and its variables that name clusters. Raises CompileError."""
+    def compile(self, text: str, *, is_block: bool = False) -> Compiled:
+        """Raises CompileError. A restart that is to last for a block only stops its nodes."""
         before = self._opening + "".join(f"{each}\n" for each in self.earlier)
         build, plan = self._analyse(before, text)
         scenario, started = plan.scenarios[0], self.plan.scenarios[0]
@@ -109,8 +128,19 @@ class StatementCompiler:
                 )
         declared = {each.key: each for each in (*plan.declarations, *scenario.own_clusters)}
         needed = dependencies_of(m.references(body), build.analyzer.registry)
+        if stop := _as_stop(body[0]) if is_block and len(body) == 1 else None:
+            body = (stop,)
         code = self._increments.emit([declared[e.key] for e in needed if e.key in declared], body)
-        return code, self._increments.clusters
+        parts = list(m.walk(body))
+        are_checks = [isinstance(e, _CHECKS) for e in parts if isinstance(e, (*_CHANGES, *_CHECKS))]
+        return Compiled(
+            code,
+            self._increments.clusters,
+            checks_first=any(are_checks[:1]),
+            checks=any(are_checks),
+            has_invariant=any(isinstance(each, m.Always | m.Never) for each in parts),
+            is_restart=stop is not None,
+        )
 
     def _analyse(self, before: str, text: str) -> tuple[Build, m.Plan]:
         build = _EditedBuild(self._inputs, self._path, f"{before}{text}\n}}\n")
@@ -124,6 +154,19 @@ class StatementCompiler:
         _raise_errors(build, _misplaced(build.project.load(self._path).tree, len(before)), typed)
         assert plan is not None
         return build, plan
+
+
+def _as_stop(statement: m.Statement) -> m.Statement | None:
+    """Return the first half of a statement that restarts all its nodes at once, if it is one."""
+    match statement:
+        case m.Together():
+            stops = tuple(filter(None, map(_as_stop, statement.body)))
+            return statement.changed(body=stops) if len(stops) == len(statement.body) else None
+        case m.FaultInjection(targets=(m.Apply(function="each"),)):
+            return None
+        case m.FaultInjection(name="restart", duration=None, every=None, trigger=None):
+            return statement.changed(name="stop")
+    return None
 
 
 def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:

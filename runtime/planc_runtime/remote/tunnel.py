@@ -3,8 +3,8 @@
 It is one byte stream, so it needs no route into the test network, and passes through the connection
 to a runner. Only the command opens connections. The messages are those of `protocol`:
 
-    to the cluster:    execute, undo, check, open, release
-    from the cluster:  held, nodes, log, exited, reply, released
+    to the cluster:    execute, enter, leave, check, flush, open, contact, release
+    from the cluster:  held, nodes, log, exited, warning, hint, alive, reply, released
     in both ways:      data, ack, eof, reset
 """
 
@@ -17,6 +17,7 @@ import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
+from enum import IntEnum
 from typing import TypedDict
 
 from planc_runtime.remote import protocol
@@ -30,6 +31,14 @@ _LAST_DATA_TIMEOUT = 1.0
 _NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 
 Connect = Callable[[], Awaitable[socket.socket]]
+
+
+class Contact(IntEnum):
+    """The strength of the evidence that a test has used its cluster."""
+
+    NONE = 0
+    POSSIBLE = 1
+    CERTAIN = 2
 
 
 class HeldNode(TypedDict):
@@ -51,6 +60,8 @@ class _Stream:
     window: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_WINDOW))
     has_ended: bool = False
     """Whether the other side has sent all that it will."""
+    awaits_answer: bool = False
+    """Whether the last data came from the other side."""
 
 
 class Tunnel:
@@ -60,6 +71,8 @@ class Tunnel:
         self._reader, self._writer = reader, writer
         self._streams: dict[int, _Stream] = {}
         self._tasks: set[asyncio.Task[None]] = set()
+        self.on_data: Callable[[], None] = lambda: None
+        """Called whenever a connection carries data, in either direction."""
 
     @classmethod
     async def over(cls, channel: socket.socket) -> Tunnel:
@@ -79,7 +92,14 @@ class Tunnel:
             else:
                 stream.has_ended = message.kind != "data"
                 stream.inbox.put_nowait(message)
+            if message.kind == "data":
+                stream.awaits_answer = True
+                self.on_data()
         return message
+
+    def connections(self) -> dict[int, bool]:
+        """Return whether the other side awaits an answer, for each connection that it has open."""
+        return {n: each.awaits_answer for n, each in self._streams.items() if not each.has_ended}
 
     def attach(self, number: int, connect: Connect) -> None:
         """Join a non-blocking socket with the one that has this number at the other end."""
@@ -134,6 +154,8 @@ class Tunnel:
         while data := await asyncio.get_running_loop().sock_recv(peer, CHUNK):
             await stream.window.acquire()
             self.send("data", data, stream=number)
+            stream.awaits_answer = False
+            self.on_data()
         self.send("eof", stream=number)
 
     async def _write(

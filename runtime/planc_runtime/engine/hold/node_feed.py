@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 from collections.abc import Callable
 
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -14,6 +15,7 @@ from planc_runtime.interfaces.node import HasPid
 from planc_runtime.remote.tunnel import HeldNode
 
 _INTERVAL = 0.05
+_TURNS_PER_HEARTBEAT = 20
 _MOST_BYTES = 2**20
 """Of a log that has grown by more than this at once, only the end is sent."""
 
@@ -33,9 +35,11 @@ class NodeFeed:
         self._sent_exits = len(exits.all)
 
     async def follow(self) -> None:
-        while True:
+        for turn in itertools.count():
             await asyncio.sleep(_INTERVAL)
             self.update()
+            if not turn % _TURNS_PER_HEARTBEAT:
+                self._send("alive")
 
     def update(self) -> None:
         """Send what has changed."""

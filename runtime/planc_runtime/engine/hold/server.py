@@ -7,11 +7,13 @@ import os
 import socket
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.hold.fault_blocks import FaultBlocks
 from planc_runtime.engine.hold.node_feed import NodeFeed
 from planc_runtime.engine.hold.statement_runner import StatementRunner
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -23,7 +25,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.scenario import bound
 from planc_runtime.remote.protocol import Message
-from planc_runtime.remote.tunnel import Tunnel
+from planc_runtime.remote.tunnel import Contact, Tunnel
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 _TEXTS = ("text", "because", "problems")
@@ -40,6 +42,7 @@ class HoldServer:
     runner: StatementRunner
     certificates: Certificates
     _tunnel: Tunnel = field(init=False)
+    _blocks: FaultBlocks = field(init=False)
 
     async def hold(self, parameters: Mapping[str, Any]) -> None:
         """Serve the command until it releases the cluster, if it wants this one."""
@@ -53,9 +56,13 @@ class HoldServer:
         self.runner.names |= bound(self.config.declaration, parameters)
         # The next scenario of the session uses the same channel.
         self._tunnel = await Tunnel.over(socket.socket(fileno=os.dup(options.hold_fd)))
+        self._blocks = FaultBlocks(self.runner, self._tunnel, self._send)
+        self._tunnel.on_data = partial(self._blocks.touch, Contact.CERTAIN)
         try:
             with self.recorder.off_the_record():
                 await self._serve(summary)
+                with suppress(PlancError):  # No test is left that it could fail.
+                    await self._blocks.close()
         finally:
             await self._tunnel.reset_all()
             self._send("released")
@@ -68,6 +75,8 @@ class HoldServer:
         list(self.runner.take_problems())  # Those of the scenario are in its verdict.
         feed = NodeFeed(self.config, self.topology, self.exits, self._send)
         feed.update()
+        for remark in summary.old_programs if self.config.options.stays_up else ():
+            self._send("warning", text=remark)
         self._send(
             "held",
             authority=self.certificates.trusted_authority(),
@@ -83,6 +92,8 @@ class HoldServer:
             while (message := await self._tunnel.receive()) and message.kind != "release":
                 if message.kind == "open":
                     self._open(**message.fields)
+                elif message.kind == "contact":
+                    self._blocks.touch(Contact(message.fields["contact"]))
                 else:
                     requests.put_nowait(message)
             for task in tasks:
@@ -91,8 +102,10 @@ class HoldServer:
     async def _answer(self, requests: asyncio.Queue[Message], feed: NodeFeed) -> None:
         methods: dict[str, Callable[..., Awaitable[None]]] = {
             "execute": self.runner.execute,
-            "undo": self.runner.undo,
-            "check": self.runner.check,
+            "enter": self._blocks.enter,
+            "leave": self._blocks.leave,
+            "check": self._blocks.check,
+            "flush": partial(asyncio.sleep, 0),
         }
         while True:
             request, problems = await requests.get(), []
@@ -110,6 +123,7 @@ class HoldServer:
 
     def _open(self, number: int, host: str, port: int) -> None:
         """Connect from the host of the steps, so that faults on the links of clients apply."""
+        self._blocks.connected(number, host)
         connect = partial(_connect, self.topology.node_on(host).host, port)
         self.topology.world.host(TESTER).copy().run(self._tunnel.attach, number, connect)
 

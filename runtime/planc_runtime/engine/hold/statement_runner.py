@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc_runtime.engine.hold.fault_block import FaultBlock
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -20,7 +21,6 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.actions import Fault
 
 _EXIT_DELAY = 0.05
 """Seconds in which the exit of a node that has just closed its connections becomes known."""
@@ -42,9 +42,7 @@ class StatementRunner:
     _actions: dict[int, list[object]] = field(default_factory=dict)
     """The fault actions of each statement that has not been judged yet."""
 
-    async def execute(
-        self, number: int, code: str, clusters: Mapping[str, str], must_last: bool
-    ) -> None:
+    async def execute(self, number: int, code: str, clusters: Mapping[str, str]) -> None:
         """Run compiled statements. `clusters` has the cluster of each variable that names one."""
         self.names["s"] = self.interpreter
         for variable, name in clusters.items():
@@ -61,8 +59,10 @@ class StatementRunner:
         finally:
             self._actions[number] = [e for e in self._all_actions() if id(e) not in known]
         await self._wait_ready([node for node in starts if node.starts != starts[node]])
-        if must_last:
-            self._require_lasting(number)
+
+    def block_of(self, number: int, text: str) -> FaultBlock:
+        """Return the faults of a statement that has just run."""
+        return FaultBlock(text, self.faults, self._actions[number])
 
     async def undo(self, numbers: Collection[int]) -> None:
         """Heal the faults of some statements, and wait until the nodes are ready again."""
@@ -77,6 +77,9 @@ class StatementRunner:
         await self._revive()
         is_healed = not self._has_active_faults()
         await self._wait_ready([n for n in starts if is_healed or n.starts != starts[n]])
+
+    async def wait_ready(self, hosts: Collection[str]) -> None:
+        await self._wait_ready([each for each in self.topology.nodes() if each.machine in hosts])
 
     async def check(self, numbers: Collection[int]) -> None:
         """End a test: undo its statements, and leave running nodes for the next one."""
@@ -110,17 +113,6 @@ class StatementRunner:
     def _faults_of(self, number: int) -> list[ActiveFault]:
         actions = set(map(id, self._actions[number]))
         return [each for each in self.faults.all if id(each.statement) in actions]
-
-    def _require_lasting(self, number: int) -> None:
-        if not self._actions[number]:
-            raise CannotRun("the statement injects no fault", help="pass it to `run` instead")
-        for each in self._faults_of(number):
-            is_timed = isinstance(each.statement, Fault) and each.statement.seconds is not None
-            if is_timed and each.record.end is not None:
-                raise CannotRun(
-                    f"`{each.record.name}` ended before the block began",
-                    help="leave out the duration, because the fault lasts as long as the block",
-                )
 
     def _starts(self) -> dict[ClusterNode, int]:
         return {node: node.starts for node in self.topology.nodes()}
