@@ -9,6 +9,10 @@ Before a crash the process is stopped, and only those threads are resumed. Other
 could use the time of the save to finish its work, which would hide a lost write. A second thread is
 resumed once the first has created `PID.next`. The file `freeze` tells a hook that runs on a thread
 of the service to stop that thread again.
+
+After a `+`, the file lists helpers: threads of the runtime that never run the service's code. They
+are resumed from the start, because a save waits for one that was stopped in the middle of its work,
+such as V8's compiler.
 """
 
 from __future__ import annotations
@@ -34,16 +38,19 @@ class Hook:
     language: Language
     signal: int
     threads: tuple[int, ...]
+    helpers: tuple[int, ...]
     announcement: Path
 
     @staticmethod
     def find(process: ProcessStatus, folder: Path) -> Hook | None:
         file = folder / str(process.inner_pid)
         try:
-            language, number, *inner = file.read_text(encoding="utf-8").split()
+            needed, _, optional = file.read_text(encoding="utf-8").partition("+")
+            language, number, *inner = needed.split()
             ids = process.thread_ids()
             threads = tuple(ids[int(each)] for each in inner)
-            hook = Hook(process.pid, Language(language), int(number), threads, file)
+            helpers = tuple(ids[each] for each in map(int, optional.split()) if each in ids)
+            hook = Hook(process.pid, Language(language), int(number), threads, helpers, file)
         except (OSError, ValueError, KeyError):
             return None
         # After `exec`, the signal would terminate the process.
@@ -69,18 +76,22 @@ class Hook:
 
     def _run_threads(self, deadline: float) -> bool:
         waiting, running = list(self.threads), list[int]()
+        for tid in self.helpers:
+            tracing.attach(tid)
         progress = time.monotonic()
         while not self.announcement.exists():
+            # A busy host can hold up this thread too, which must not look like a stall.
+            now = time.monotonic()
             if waiting and (not running or self.announcement.with_suffix(".next").exists()):
                 running.append(waiting.pop(0))
                 tracing.attach(running[-1])
-            for tid in running:
+            for tid in (*running, *self.helpers):
                 number = tracing.poll(tid)
                 if number is not None and not self.announcement.exists():
                     tracing.resume(tid, 0 if number == signal.SIGSTOP else number)
                 if (thread := procfs.read(tid)) is not None and thread.state != "S":
                     progress = time.monotonic()
-            if time.monotonic() > min(deadline, progress + _STALL):
-                return False
+            if now > min(deadline, progress + _STALL):
+                return self.announcement.exists()
             time.sleep(tracing.POLL_INTERVAL)
         return True

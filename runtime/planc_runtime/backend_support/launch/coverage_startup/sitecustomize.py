@@ -38,6 +38,7 @@ _SHARE = 0.02
 
 # gevent replaces these functions with ones that switch between the service's coroutines.
 _start_thread, _thread_id, _sleep = _thread.start_new_thread, _thread.get_ident, time.sleep
+_reentrant_lock = _thread.RLock
 
 
 class _Measurement:
@@ -63,6 +64,10 @@ class _Measurement:
 
     def _begin_process(self) -> None:
         self._saving = False
+        # A save is a signal handler, and can interrupt the tracer while that holds this lock. With
+        # coverage.py's own lock, which is not reentrant, the process would then hang for good.
+        with contextlib.suppress(AttributeError):
+            self._measured._collector.data_lock = _reentrant_lock()
         self._announce()
         _start_thread(self._request_periodic_saves, (_thread_id(),))
 
@@ -116,8 +121,11 @@ class _Measurement:
 
     def _announce(self) -> None:
         pid = os.getpid()
+        # A crash that came between the opening and the write would find an empty file.
+        partial = self._savers / f"{pid}.partial"
         with contextlib.suppress(OSError):
-            (self._savers / str(pid)).write_text(f"Python {_SAVE_SIGNAL} {pid}")
+            partial.write_text(f"Python {_SAVE_SIGNAL} {pid}")
+            partial.replace(self._savers / str(pid))
 
     def _on_terminate(self, number: int, frame: types.FrameType | None) -> None:
         """Save, and then take the signal's default action as the program would have."""
