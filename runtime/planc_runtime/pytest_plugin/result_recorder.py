@@ -56,6 +56,8 @@ class ResultRecorder:
             self._repetitions[each.test.case].append(each)
         self._backend = backend
         self._announce = announce
+        self.old_programs: set[str] = set()
+        """The remarks of all scenarios on programs that are older than their source."""
 
     @property
     def is_complete(self) -> bool:
@@ -146,6 +148,7 @@ class ResultRecorder:
             _add_error(summary, f"cannot write {entry.folder}: {error.strerror}")
         name = "/".join((entry.test.plan.key, *entry.folder.parts[-2:]))
         entry.result = ScenarioResult.of(entry.test.node_id, summary, name)
+        self.old_programs.update(summary.old_programs)
         entry.reports.clear()
         self._announce(entry.result)
 

@@ -18,6 +18,8 @@ _WORD = re.compile(r"""[^\s'"`=:;,&|()<>]+""")
 _SHELL_SCRIPT = re.compile(rb"#!.*sh\b")
 _COMMENT = re.compile(r"^\s*#.*", re.MULTILINE)
 _SCRIPT_BYTES = 1 << 16
+_CLASS_OPTIONS = ("-cp", "-classpath", "--class-path", "-jar")
+_MODULE_OPTIONS = ("-p", "--module-path")
 
 
 def words_in(texts: Iterable[str]) -> list[str]:
@@ -38,6 +40,30 @@ def working_folder(launch: Launch) -> Path:
 
 def named_files(launch: Launch, service: Service, root: Path) -> list[Path]:
     """Return existing files. The original stands for a copy in the data directory."""
+    named = _named_paths(launch, service, root)
+    return list(dict.fromkeys(path for _, path in named if os.path.isfile(path)))
+
+
+def class_locations(launch: Launch, service: Service, root: Path) -> list[Path]:
+    """Return the folders from which a JVM may load classes, and the jars that it finds there."""
+    named = _named_paths(launch, service, root, [launch.env.get("CLASSPATH", "")])
+    words = {word for word, _ in named}
+    if not any(os.path.basename(each) in ("java", "kotlin") for each in words):
+        return []
+    folders = [path for _, path in named if os.path.isdir(path)]
+    with_jars = [path.parent for _, path in named if path.name == "*"]
+    with_jars += [] if words.isdisjoint(_MODULE_OPTIONS) else folders
+    if words.isdisjoint((*_CLASS_OPTIONS, *_MODULE_OPTIONS)):
+        folders.append(working_folder(launch))
+    jars = [path for _, path in named if path.suffix == ".jar"]
+    jars += (jar for folder in with_jars for jar in sorted(folder.glob("*.jar")))
+    return list(dict.fromkeys([*folders, *jars]))
+
+
+def _named_paths(
+    launch: Launch, service: Service, root: Path, more: Iterable[str] = ()
+) -> list[tuple[str, Path]]:
+    """Return each word of the command with a path that it may stand for."""
     folder = working_folder(launch)
 
     def locate(word: str) -> Path:
@@ -47,15 +73,15 @@ def named_files(launch: Launch, service: Service, root: Path) -> list[Path]:
                 return root / source / path.relative_to(copy)
         return path
 
-    words = words_in(launch.argv or ())
+    words = words_in([*(launch.argv or ()), *more])
     if _has_package_manager(launch):
         words += words_in(_package_scripts(locate("package.json"), words))
-    found = list(filter(os.path.isfile, map(locate, words)))
-    for script in list(found):
+    found = [(word, locate(word)) for word in words]
+    for script in [path for _, path in found if os.path.isfile(path)]:
         for word in words_in(_shell_text(script)):
             # Scripts often name a file from their own folder, as in "$(dirname "$0")/api".
-            found += [locate(word), script.parent / word.lstrip("/")]
-    return list(dict.fromkeys(filter(os.path.isfile, found)))
+            found += [(word, locate(word)), (word, script.parent / word.lstrip("/"))]
+    return found
 
 
 def _package_scripts(manifest: Path, names: list[str]) -> Iterator[str]:

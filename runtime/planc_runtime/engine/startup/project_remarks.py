@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from itertools import islice
 from pathlib import Path
 
@@ -13,8 +14,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import runs_from_image
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.command_files import named_files, working_folder
-from planc_runtime.engine.startup.stale_programs import newer_source
+from planc_runtime.engine.startup.command_files import class_locations, named_files, working_folder
+from planc_runtime.engine.startup.stale_programs import libraries_of, newer_source
+from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.output_folders import (
@@ -49,8 +51,14 @@ def _old_programs(nodes: Sequence[ClusterNode], tree: SourceTree) -> Iterator[st
     for node in nodes:
         if node.launch is None or node.service.build_command is not None:
             continue
-        for file in named_files(node.launch, node.service, tree.root):
-            if (name := tree.name_of(file)) and (source := newer_source(name, tree)):
+        command = node.launch, node.service, tree.root
+        named = (
+            name_in(each, tree) for each in (*named_files(*command), *class_locations(*command))
+        )
+        folder, env = working_folder(node.launch), node.launch.env
+        loaded = partial(libraries_of, tree=tree, folder=folder, env=env)
+        for name in closure(map(str, filter(None, named)), loaded):
+            if source := newer_source(name, tree):
                 yield (
                     f"{name} is older than {source}; build it again, or give the service "
                     f'{node.service.name} a `build command "..."`'
