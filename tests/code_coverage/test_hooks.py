@@ -32,7 +32,9 @@ input()
 """
 SAVES_INSIDE_THE_TRACER = """
 import coverage, signal
-with coverage.Coverage.current()._collector.data_lock:
+with (lock := coverage.Coverage.current()._collector.data_lock):
+    assert lock.acquire(blocking=False), "a save takes it with coverage.py 7.10, but not with 7.18"
+    lock.release()
     signal.raise_signal(signal.SIGRTMIN + 13)
 """
 
@@ -75,7 +77,9 @@ def test_a_save_that_interrupts_the_tracer_does_not_deadlock(tmp_path):
         json.dumps(settings | {"packages": [], "concurrency": []})
     )
     env = {"PYTHONPATH": STARTUP, "PLANC_COVERAGE": file, "PLANC_COVERAGE_SAVERS": tmp_path}
+    # A save takes the lock only if a measured file has run.
+    (script := tmp_path / "service.py").write_text(SAVES_INSIDE_THE_TRACER)
 
-    subprocess.run([sys.executable, "-c", SAVES_INSIDE_THE_TRACER], env=env, check=True, timeout=60)
+    subprocess.run([sys.executable, script], env=env, check=True, timeout=60)
 
     assert list(tmp_path.glob("data.*"))
