@@ -50,6 +50,8 @@ def judge(project, verdict, text, *parts, **options):
         ("/ end 0.1 /", "at 300ms crash cache for 100ms", "inconclusive", "s after it"),
         ("/ end", "at 300ms cut connections of web1", "inconclusive", MISSED),
         ("retries / end /", "at 300ms cut connections of web1", "passed", ""),
+        ("/ end 0.1 /", "at 300ms restart cache", "passed", "none while the node was down"),
+        ("/ end 1.1 /", "at 300ms restart cache", "inconclusive", MISSED),
         ("/ start /", "at 300ms crash cache", "passed", ""),
         ("/slow", "at 300ms crash cache for 100ms", "passed", ""),
         ("0.5 / start /cached", "at 300ms crash cache", "failed", "status 1"),

@@ -62,7 +62,11 @@ class Execution:
             return self.report.doubt
         if not self.has_tests:
             return "all its tests were skipped" if self.skipped else "it ran no test"
-        return "it never connected to its cluster" if self.traffic.contact is None else ""
+        if self.traffic.contact is not None:
+            return ""
+        if self.traffic.use_of().spans:
+            return "its cluster accepted no connection"
+        return "it never connected to its cluster"
 
     def misses(self, required: set[str], *, as_claimed: bool = False) -> set[str]:
         """Return the required tests that did not pass."""

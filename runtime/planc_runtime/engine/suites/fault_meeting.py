@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from math import inf
 
 from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault
-from planc_runtime.history.windows import Intervals
+from planc_runtime.history.windows import SETTLE, Intervals
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.plan.actions import Fault
 from planc_vocabulary.faults import FAULTS
 
 _HEALS = frozenset({"start", "resume"})
@@ -37,9 +38,32 @@ def is_missed(fault: ActiveFault, traffic: Sequence[Traffic]) -> bool:
     if fault.kind in INSTANT_FAULTS or not FAULTS[fault.kind].lasts:
         # A signal or a cut connection is over at once, and the next request meets its effect.
         return not use.touches(start, inf)
+    if _is_replacement(fault) and use.touches(-inf, end):
+        # The plan cannot make it last, and the new process still starts up and reconnects.
+        end += SETTLE
     if any(hides_attempts(fault, each) for each in traffic):
         return not (use.touches(-inf, end) and use.touches(start, inf))
     return not use.touches(start, end)
+
+
+def qualifications(fault: ActiveFault, traffic: Traffic, workload: str) -> Iterator[str]:
+    """Yield what planc has not seen of a fault that was not missed."""
+    name, use = fault.record.name, use_around(fault, [traffic])
+    if not traffic.is_exact:
+        yield (
+            f"planc cannot tell whether a request of {workload} met `{name}`, because without "
+            "network namespaces it sees only open connections"
+        )
+    elif _is_replacement(fault) and not use.touches(fault.record.start, end_of(fault)):
+        yield (
+            f"{workload} sent requests before and just after `{name}`, but none while the node was "
+            "down; write `crash` with `for` to test that"
+        )
+
+
+def _is_replacement(fault: ActiveFault) -> bool:
+    has_duration = isinstance(fault.statement, Fault) and fault.statement.seconds is not None
+    return FAULTS[fault.kind].ends_itself or (fault.kind == "restart" and not has_duration)
 
 
 def hides_attempts(fault: ActiveFault, traffic: Traffic) -> bool:

@@ -188,12 +188,9 @@ class SuiteRunner:
             )
         if execution.report and (repeated := execution.report.repeated):
             remarks.append(f"tests of {self.name} passed only when repeated: {listed(repeated)}")
-        if not (self.is_load or execution.traffic.is_exact):
-            remarks += [
-                f"planc cannot tell whether a request of {self.name} met `{each.record.name}`, "
-                "because without network namespaces it sees only open connections"
-                for each in fault_meeting.faults_since(self.faults.all, self._block_start)
-            ]
+        if not (self.is_load or self.is_hunted):
+            for each in fault_meeting.faults_since(self.faults.all, self._block_start):
+                remarks += fault_meeting.qualifications(each, execution.traffic, self.name)
         return Verdict(Result.PASSED, _passed(execution), remarks=remarks)
 
     def _doubt(self, execution: Execution) -> str:
