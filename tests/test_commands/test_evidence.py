@@ -6,6 +6,7 @@ import json
 import shutil
 
 import pytest
+from tests.support.docker import python_image, require_engine
 from tests.support.running import ran
 
 from planc.cli.main import main
@@ -36,7 +37,7 @@ def plan(command, body, settings="", more=""):
 
 
 def judge(project, verdict, text, *parts, **options):
-    [summary] = ran(project, plan(*parts), on="local", **options)
+    [summary] = ran(project, plan(*parts), **{"on": "local", **options})
     assert summary.verdict == verdict, summary.because
     assert text in "".join((summary.because, *summary.remarks))
     return summary
@@ -181,3 +182,19 @@ def test_the_controls_cover_a_command(project, words, status, result):
     matrix = json.loads((project / "reports/mutate/controls/matrix.json").read_text())
     [pair] = matrix["scenarios"][0]["pairs"]
     assert (pair["control"], pair["result"]) == ("error-responses", result)
+
+
+@pytest.mark.parametrize(
+    ("words", "verdict", "text"),
+    [
+        ("/ start /", "passed", ""),
+        ("/ start", "inconclusive", MISSED),
+        ("careless / start /", "inconclusive", BLIND),
+    ],
+)
+def test_in_containers(project, words, verdict, text):
+    require_engine()
+    site = project / "plans/site.plan"
+    site.write_text(site.read_text().replace("  ports ", f'  image "{python_image()}"\n  ports '))
+    body = "run tests { at 300ms pause cache }"
+    judge(project, verdict, text, f"{BROWSE} {words}", body, on="docker")
