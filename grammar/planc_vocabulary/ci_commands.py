@@ -25,7 +25,7 @@ _LINE_START = rf"(?:\A|(?<=[\r\n]))(?:{_UNSEEN}|[^\S\r\n])*+"
 _AT_START = rf"{_LINE_START}:(?=({_UNSEEN}*+:))"
 _ANYWHERE = (
     rf"#(?=({_UNSEEN}*+#(?:{_UNSEEN}|\w)*+\[))"
-    r"|section_(?:start|end):(?=(\d))"
+    rf"|section_(?:start|end):(?=({_UNSEEN}*+\d))"
 )
 _ALL = f"{_AT_START}|{_ANYWHERE}"
 """A match ends where the space belongs, and its only matched group is the rest of the marker."""

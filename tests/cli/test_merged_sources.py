@@ -161,6 +161,12 @@ def test_untracked_sources_are_compared_or_named(job: Path, merging: Path) -> No
         compare(take(job), take(merging))
 
 
+def test_other_untracked_text_that_differs_is_named(job: Path, merging: Path) -> None:
+    for each in (job, merging):
+        write(each, {"project/build-info.json": each.name})
+    assert "outputs of builds: build-info.json" in compare(take(job), take(merging))[0]
+
+
 def test_a_tracked_file_that_the_run_rewrites_is_named(job: Path) -> None:
     before = take(job)
     write(job, {"project/app.py": "built"})

@@ -71,13 +71,19 @@ def _differing(one: SourceSnapshot, other: SourceSnapshot, written: Set[str]) ->
             continue
         if not _agree(*versions):
             yield name
+    # Without a commit, any text may be an input.
+    changed = _differing_untracked(one, other, written)
+    yield from (name for name in changed if _is_source(name) or not has_commit)
+
+
+def _differing_untracked(
+    one: SourceSnapshot, other: SourceSnapshot, written: Set[str]
+) -> Iterator[str]:
     for name in one.untracked.keys() & other.untracked.keys() - written:
         versions = one.untracked[name], other.untracked[name]
-        # Without a commit, any text may be an input. A shell empties the file that it redirects to.
-        may_be_input = not (
-            has_commit or EMPTY in versions or _matches(name, _TRANSCRIPTS + _LOCK_FILES)
-        )
-        if (_is_source(name) or may_be_input) and not _agree(*versions):
+        # A shell empties the file to which it redirects the command's output.
+        is_output = EMPTY in versions or _matches(name, _TRANSCRIPTS + _LOCK_FILES)
+        if (_is_source(name) or not is_output) and not _agree(*versions):
             yield name
 
 
@@ -105,6 +111,8 @@ def _notes(
     untracked = {name for each in everyone for name in each.untracked} - written
     if names := sorted(e for e in untracked if _is_source(e) and any(e not in k for k in known)):
         yield f"untracked sources that only some jobs have were not compared: {_listed(names)}"
+    if names := sorted(e for job in jobs for e in _differing_untracked(job, checkout, written)):
+        yield f"untracked files that differ were taken for the outputs of builds: {_listed(names)}"
     inputs = {name for each in everyone for name in _tracked(each)}
     if names := sorted(e for e in written if e in inputs or (_is_source(e) and e in known[-1])):
         yield f"files that changed while a job ran were not compared: {_listed(names)}"

@@ -25,6 +25,8 @@ _ID_LENGTH = 12
 _MAX_UNTRACKED = 5000
 _MAX_UNTRACKED_SIZE = 1 << 20
 """Every run takes a snapshot, also in a folder with much else than source."""
+_SNIFFED = 8000
+"""As for git, a file is binary if it has a NUL among this many bytes."""
 _BUILD_FOLDERS = ("build", "dist", "target", "out", "htmlcov")
 _ENVIRONMENT_MARKERS = ("pyvenv.cfg", "conda-meta")
 _SUBMODULE = "160000"
@@ -206,7 +208,8 @@ def _text_id(path: Path) -> str:
     """Return nothing for a binary file, which a build rarely reproduces."""
     with suppress(OSError):
         if path.is_file() and not path.is_symlink() and path.stat().st_size <= _MAX_UNTRACKED_SIZE:
-            return "" if b"\0" in (data := path.read_bytes()) else _id(data)
+            with path.open("rb") as file:
+                return "" if b"\0" in (start := file.read(_SNIFFED)) else _id(start + file.read())
     return ""
 
 
