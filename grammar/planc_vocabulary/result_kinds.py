@@ -74,7 +74,7 @@ class ResultKind(StrEnum):
     PYTEST_ERROR = "pytest_error"
     """pytest failed the test outside its scenario, as in a fixture, or its process died."""
     UNEXPECTED_PASS = "unexpected_pass"
-    """A scenario that is marked as a known bug passed."""
+    """A scenario or a check that is marked as a known bug passed."""
 
     UNKNOWN = "unknown"
     """A kind of a later release, or one that an earlier release did not record.
@@ -89,5 +89,7 @@ class ResultKind(StrEnum):
 
 LOST, DUPLICATED, LATE = "lost", "duplicated", "late"
 """Symptoms that several checks share. Others are the names of anomalies, exceptions and signals."""
+IS_CHECK = "is_check"
+"""The key in the data of a failed step that is itself what its scenario checks."""
 LEFT_OUT = "tests_left_out"
 """The key in the data of a result under which the ignored tests are listed with their reasons."""

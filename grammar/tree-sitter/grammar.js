@@ -424,7 +424,7 @@ module.exports = grammar({
 
     flow_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
 
-    flow_expect: $ => seq('expect', $._expr),
+    flow_expect: $ => seq('expect', $._expr, optional($.known_bug)),
 
     flow_wait: $ => seq('wait', $._expr),
 
@@ -692,9 +692,9 @@ module.exports = grammar({
       $.fault_call,
     ),
 
-    run: $ => seq('run', list($.plain), optional(seq('for', $._expr)), optional(seq('at', $._expr)), optional($.block)),
+    run: $ => seq('run', list($.plain), optional(seq('for', $._expr)), optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
 
-    run_until: $ => seq('run', list($.plain), 'until', $._observed, 'within', $._expr, optional(seq('at', $._expr)), optional($.block)),
+    run_until: $ => seq('run', list($.plain), 'until', $._observed, 'within', $._expr, optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
 
     over: $ => seq('over', $._expr, $.block),
 
@@ -730,25 +730,25 @@ module.exports = grammar({
 
     together: $ => seq('together', $.block),
 
-    eventually: $ => seq('eventually', 'within', $._moment, $._observed),
+    eventually: $ => seq('eventually', 'within', $._moment, $._observed, optional($.known_bug)),
 
-    eventually_until: $ => seq('eventually', $._observed, 'within', $._expr),
+    eventually_until: $ => seq('eventually', $._observed, 'within', $._expr, optional($.known_bug)),
 
-    always: $ => seq('always', $._observed),
+    always: $ => seq('always', $._observed, optional($.known_bug)),
 
-    never: $ => seq('never', $._observed),
+    never: $ => seq('never', $._observed, optional($.known_bug)),
 
-    stays: $ => seq('stays', 'for', $._moment, $._observed),
+    stays: $ => seq('stays', 'for', $._moment, $._observed, optional($.known_bug)),
 
-    expect: $ => seq('expect', $._expectation),
+    expect: $ => seq('expect', $._expectation, optional($.known_bug)),
 
     abort: $ => seq('abort', 'when', $._expectation),
 
     invariant: $ => seq('invariant', $._declared_check),
 
-    explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps'),
+    explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps', optional($.known_bug)),
 
-    play: $ => seq('play', $.plain, 'over', $.plain, optional(seq('at', $._expr)), optional(seq('showing', $._expr))),
+    play: $ => seq('play', $.plain, 'over', $.plain, optional(seq('at', $._expr)), optional(seq('showing', $._expr)), optional($.known_bug)),
 
     heal: $ => seq('heal', optional(choice('all', $.targets))),
 
@@ -761,6 +761,8 @@ module.exports = grammar({
     fault_call: $ => seq($.dotted, '(', optional($.arguments), ')', optional(seq('for', $._expr))),
 
     block: $ => seq('{', items($, $._statement), '}'),
+
+    known_bug: $ => seq('xfail', $.text),
 
     _new_version: $ => choice(
       $.dotted,

@@ -66,6 +66,9 @@ class Overloaded(Inconclusive):
 class StepFailed(PlancError):
     """A step failed, so the rest of the scenario cannot run."""
 
+    is_check = False
+    """True for a failed `assert` in an expectation or in an ejected test."""
+
 
 class OutOfTime(StepFailed):
     """The scenario's timeout has expired."""
@@ -78,7 +81,10 @@ class OutOfTime(StepFailed):
 
 
 class UserCodeFailed(StepFailed):
-    """A function of the plan's Python raised the exception whose type is named."""
+    """A function of the plan's Python raised the exception whose type is named.
+
+    A failed `assert` has no such name.
+    """
 
     def __init__(self, message: str, reference: str, exception: str = "") -> None:
         super().__init__(message)

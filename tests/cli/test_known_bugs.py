@@ -19,7 +19,7 @@ CODE = """
 runs = []
 def first_only():
     runs.append(1)
-    assert len(runs) > 1
+    return len(runs) > 1
 """
 
 
@@ -65,7 +65,7 @@ def test_no_gate_excuses_a_pass_and_only_a_failure_is_accepted(project: Path, pl
 
 def test_one_failing_seed_is_enough(project: Path, planc: Planc) -> None:
     (project / "plans/rare.py").write_text(CODE)
-    rare = 'python "rare:first_only"()\n  expect one == 1'
+    rare = 'expect python "rare:first_only"()'
     write(project, ('"rare"', rare), ('"fixed"', "expect one == 1"))
 
     done = planc("run", "--repeat", "2")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.call_resolver import with_words
+from planc.analysis.known_bug_resolver import with_mark
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -23,7 +24,7 @@ def flow(
             steps.append(_call(client, protocol, step, scope))
         elif isinstance(step, n.FlowExpect):
             holds = condition(resolver, step.condition, scope, "the condition after `expect`")
-            steps.append(m.FlowExpect(span=step.span, condition=holds))
+            steps.append(with_mark(resolver, step, m.FlowExpect(span=step.span, condition=holds)))
         elif isinstance(step, n.FlowWait):
             seconds = _duration(client, step.duration, outer, "the pause")
             steps.append(m.FlowWait(span=step.span, seconds=seconds or 0.0))

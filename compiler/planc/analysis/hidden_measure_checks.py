@@ -66,4 +66,4 @@ def comparison_of_variable(node: n.Node, body: tuple[n.Node, ...], scope: Scope)
     if sum(isinstance(each, n.Name) and each.id == name for each in walk(body)) > 1:
         return None
     condition = n.Binary(check.span, check.form, n.Name(measure.span, name), check.value)
-    return n.Expect(node.span, n.ExpectCondition(check.span, condition), node.invariant)
+    return n.Expect(node.span, n.ExpectCondition(check.span, condition), node.invariant, node.xfail)

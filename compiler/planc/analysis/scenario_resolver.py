@@ -9,6 +9,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.scope import Local, Means, Scope
@@ -93,18 +94,8 @@ class _ScenarioResolver:
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
 
     def known_bug(self) -> str:
-        """Read the reason of `xfail`, as one line."""
         node = self.body.setting("xfail")
-        if not isinstance(node, n.Text):
-            return ""
-        if not title_text(node).strip():
-            self.problems.report(
-                "xfail-without-reason",
-                node.span,
-                "`xfail` needs a reason",
-                help='name the bug: xfail "PROJ-123: a write is lost"',
-            )
-        return " ".join(self.resolver.plain(node, "the reason").split())
+        return reason_of(self.resolver, node) if isinstance(node, n.Text) else ""
 
     def node_names(self) -> dict[str, list[str]]:
         """Return the nodes of the clusters that the scenario mentions, by their bare names."""

@@ -11,6 +11,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_resolver import FaultResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.hidden_measure_checks import check_hidden_measure, comparison_of_variable
+from planc.analysis.known_bug_resolver import with_mark
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.analysis.sql_interleaving_resolver import play
@@ -50,6 +51,10 @@ class StatementResolver:
         if placement_error := misplaced(node, context):
             name, message, help = placement_error
             self.problems.report(name, node.span, message, help=help)
+        step = self.unmarked(node, scope, context)
+        return None if step is None else with_mark(self.resolver, node, step)
+
+    def unmarked(self, node: n.Node, scope: Scope, context: StatementContext) -> m.Statement | None:
         match node:
             case n.Fault():
                 return self.faults.injection(node, scope)

@@ -203,7 +203,10 @@ class Canonicalizer:
         match part.condition:
             case m.Operator(op="not", operands=(inner,)):
                 return self.plain(
-                    m.Never(span=part.span, condition=inner, invariant=part.invariant), env
+                    m.Never(
+                        span=part.span, condition=inner, invariant=part.invariant, xfail=part.xfail
+                    ),
+                    env,
                 )
         return self.plain(part, env)
 

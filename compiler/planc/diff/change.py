@@ -147,7 +147,7 @@ KINDS = {
     "covers": "the requirements that a scenario claims to cover",
     "catches": "the planted bugs that a scenario claims to catch",
     "timeout": "a timeout",
-    "xfail": "whether a scenario is a known bug, whose failure is accepted",
+    "xfail": "whether a scenario or a check is a known bug, whose failure is accepted",
     "mortal": "whether nodes may exit on their own",
     "backends": "the backends on which a scenario runs",
     "tags": "the tags that select a scenario",

@@ -9,6 +9,7 @@ from planc.diff.canonical_form import Form, contains, flat
 from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_size
 from planc.diff.change_collector import Differ, Scope
 from planc.diff.condition_comparison import compare_conditions, subjects
+from planc.diff.known_bug_comparison import compare_known_bugs
 
 _Step = m.FlowCall | m.FlowExpect | m.FlowWait
 _STATUS = {("name", "code"), ("name", "status")}
@@ -50,6 +51,7 @@ def _compare_steps(differ: Differ, old: _Step, new: _Step, name: str) -> None:
         case m.FlowExpect(), m.FlowExpect():
             verdict = _compare_checks(*differ.forms(old.condition, new.condition, Scope()))
             differ.add(verdict, "condition", f"an `expect` of {name}", old, new)
+            compare_known_bugs(differ, old, new)
         case m.FlowWait(), m.FlowWait():
             verdict = by_size(old.seconds, new.seconds, WEAKER)
             differ.add(verdict, "client", f"a pause of {name}", old, new, caveat=_FEWER_CHECKED)

@@ -18,6 +18,7 @@ from planc.diff.change import (
     by_size,
 )
 from planc.diff.change_collector import Differ, Scope
+from planc.diff.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS, SEVERITIES
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.simulator_versions import version_for
@@ -58,7 +59,11 @@ def compare_scenario(
     compare_backends(differ, old, new)
     scope = compare_tables(differ, old, new)
     compare_own_clusters(differ, old, new, scope)
+    first = len(differ.found)
     compare_blocks(differ, old.body, new.body, scope)
+    if old.xfail and not new.xfail:
+        # The mark has moved to single checks, whose failures it had already excused.
+        differ.found[first:] = [e for e in differ.found[first:] if e.change.kind != "xfail"]
 
 
 def compare_claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
@@ -146,14 +151,6 @@ def compare_stress(
     texts = {False: "off", None: "the default", True: "on"}
     verdict = by_size(list(texts).index(old), list(texts).index(new), STRONGER)
     differ.add(verdict, "stress", "`stress`", *items, texts=(texts[old], texts[new]))
-
-
-def compare_known_bugs(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
-    """Compare the `xfail` settings. A reworded reason is neutral."""
-    if old.xfail != new.xfail:
-        verdict = by_size(bool(old.xfail), bool(new.xfail), WEAKER) or NEUTRAL
-        texts = [f'xfail "{each.xfail}"' if each.xfail else "must pass" for each in (old, new)]
-        differ.add(verdict, "xfail", "the expected result", old, new, texts=(texts[0], texts[1]))
 
 
 def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:

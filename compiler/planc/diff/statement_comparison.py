@@ -29,6 +29,7 @@ from planc.diff.change import (
     combine_verdicts,
 )
 from planc.diff.change_collector import Differ, Scope
+from planc.diff.known_bug_comparison import compare_known_bugs
 from planc.diff.revision_snapshot import Revision
 from planc.diff.statement_pairing import pair
 
@@ -46,6 +47,8 @@ def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope
         texts = ["declared" if each else "not declared" for each in declared]
         verdict, subject = by_size(declared[0], declared[1], STRONGER), "the invariant for hunts"
         differ.add(verdict, "expectation", subject, old, new, texts=(texts[0], texts[1]))
+    if isinstance(old, m.Markable) and isinstance(new, m.Markable):
+        compare_known_bugs(differ, old, new)
     nested = any(name in new.__dict__ for name in ("body", "choices"))
     if len(differ.found) == before and not nested and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "step", "the step", old, new, scope)

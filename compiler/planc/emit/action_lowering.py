@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from planc import model as m
 from planc.emit.call_lowering import condition as observed
-from planc.emit.call_lowering import in_action, python
+from planc.emit.call_lowering import in_action, marked, python
 from planc.emit.cross_service_lowering import agrees, appears
 from planc.emit.expression_lowering import Expressions, is_expression
 from planc.emit.python_names import Names, identifier
@@ -57,7 +57,9 @@ class Actions:
             case m.Invoke(call=code):
                 return in_action(self.exprs, code)
             case m.Expect(expectation=expectation):
-                return planc("do_expect", *expectation_arguments(self.exprs, expectation))
+                return marked(
+                    planc("do_expect", *expectation_arguments(self.exprs, expectation)), node
+                )
             case m.Together(body=body):
                 return planc("together", *self.arguments(body, node))
             case m.RepeatTimes(times=times, body=body):
@@ -72,9 +74,9 @@ class Actions:
                 lists = [List(tuple(self.arguments(body, node)))]
                 lists += [List(tuple(self.arguments(otherwise, node)))] if otherwise else []
                 return planc("when", self.exprs.lower(condition), *lists)
-        return self.step(node)
+        return marked(self.step(node), node)
 
-    def step(self, node: m.Statement) -> Code:
+    def step(self, node: m.Statement) -> Call:
         """Lower a statement that can also be a step of a scenario."""
         exprs = self.exprs
         match node:

@@ -43,9 +43,16 @@ def flow(exprs: Expressions, marks: SourceMarks, node: m.Flow) -> Call:
     return planc("flow", *steps)
 
 
+def marked(code: Call, node: m.Item) -> Call:
+    """Add the `xfail` of a check to its call."""
+    if not isinstance(node, m.Markable) or not node.xfail:
+        return code
+    return Call(code.function, (*code.arguments, keyword("xfail", Constant(node.xfail))))
+
+
 def _flow_step(exprs: Expressions, step: m.FlowCall | m.FlowExpect | m.FlowWait) -> Call:
     if isinstance(step, m.FlowExpect):
-        return planc("flow_expect", exprs.lower(step.condition))
+        return marked(planc("flow_expect", exprs.lower(step.condition)), step)
     if isinstance(step, m.FlowWait):
         return planc("flow_wait", Constant(step.seconds))
     given = {"name": step.name, "every": step.every, "within": step.within}

@@ -34,7 +34,7 @@ from planc.emit.python_tree import (
 from planc.emit.scenario_body import ScenarioBodyWriter
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import UNITS, units_of
-from planc.model.scenario_facts import facts_of
+from planc.model.scenario_facts import facts_of, marked_reasons
 from planc_vocabulary.format_versions import MODULE
 from planc_vocabulary.scenario_facts import Facts
 
@@ -223,6 +223,8 @@ class _PlanModule(ModuleBuilder):
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}
             arguments.append(keyword("skip_on", Dict(tuple(skipped.values()))))
         arguments += constants({"xfail": node.xfail or None, "mortal": node.mortal or None})
+        if reasons := marked_reasons(self.plan, node):
+            arguments.append(keyword("known_bugs", strings(tuple(reasons))))
         arguments += constants({"idle_faults": node.allows_idle_faults or None})
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]

@@ -7,7 +7,7 @@ import re
 from planc import model as m
 from planc.emit.action_lowering import Actions, expectation_arguments
 from planc.emit.call_lowering import condition as observed
-from planc.emit.call_lowering import in_scenario
+from planc.emit.call_lowering import in_scenario, marked
 from planc.emit.declaration_lowering import Declarations
 from planc.emit.expression_lowering import Expressions
 from planc.emit.pretty_printer import INDENT, Statement, lay_out, spread
@@ -86,9 +86,9 @@ class ScenarioBodyWriter:
             case m.RepeatTimes() | m.For() | m.When():
                 self.branch(node, depth)
             case m.Mark() | m.Always() | m.Never():
-                self.write(self.immediate(node), depth, node, before="")
+                self.write(marked(self.immediate(node), node), depth, node, before="")
             case _:
-                self.write(self.awaited(node), depth, node)
+                self.write(marked(self.awaited(node), node), depth, node)
 
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
@@ -144,7 +144,7 @@ class ScenarioBodyWriter:
             if node.until is not None:
                 arguments.append(keyword("until", observed(self.exprs, node.until)))
             arguments += self.given(seconds=node.duration) + self.given(rate=node.rate)
-            code = call("s.run", *arguments)
+            code = marked(call("s.run", *arguments), node)
         else:
             code = call("s.over", self.exprs.number(node.duration))
         after = " as run:" if node.body else ":"
@@ -164,9 +164,9 @@ class ScenarioBodyWriter:
                 actions = self.actions.arguments(body, node)
                 return call("run.at", self.exprs.number(when), *actions)
             case m.Always(condition=condition):
-                return call("run.always", observed(self.exprs, condition))
+                return marked(call("run.always", observed(self.exprs, condition)), node)
             case m.Never(condition=condition):
-                return call("run.never", observed(self.exprs, condition))
+                return marked(call("run.never", observed(self.exprs, condition)), node)
         return call("run.do", self.actions.lower(node))
 
     def branch(self, node: m.RepeatTimes | m.For | m.When, depth: int) -> None:

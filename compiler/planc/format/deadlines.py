@@ -39,7 +39,7 @@ def _rest_of_statement(tokens: Sequence[Token], start: int) -> tuple[list[int], 
     depth = 0
     for index in range(start, len(tokens)):
         kind = tokens[index].kind
-        if not depth and kind in ("_NL", "RBRACE"):
+        if not depth and kind in ("_NL", "RBRACE", "XFAIL"):
             return outer, index
         depth -= kind in _CLOSING
         if not depth:

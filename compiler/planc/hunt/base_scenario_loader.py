@@ -10,7 +10,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc import model as m
-from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load, Step
 from planc.hunt.case_expansion import expand_cases
@@ -57,6 +56,7 @@ from planc.hunt.syntax_node_helpers import (
     seconds_of,
 )
 from planc.hunt.syntax_printer import Sources, SyntaxPrinter
+from planc.hunt.unmarked_inputs import UnmarkedInputs
 from planc.hunt.upgrade_schedules import upgrade_entry
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
@@ -99,7 +99,7 @@ def load_base_scenarios(
     """
     unused = {} if unused is None else unused
     root = project.root.absolute()
-    build = Build(Inputs(str(root)), None, project.config)
+    build = Build(UnmarkedInputs(str(root)), None, project.config)
     others = (relative_path(path.absolute(), root) for path in _plan_files(project))
     paths = dict.fromkeys([*plans, *(path.replace(os.sep, "/") for path in others)])
     models = {path: model for path in paths if (model := build.model(path)) is not None}

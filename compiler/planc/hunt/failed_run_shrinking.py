@@ -58,6 +58,7 @@ def _shrink(
     summary = ScenarioSummary.find(folder)
     if summary is None or all(e.concern in ("service", "step") for e in violations_of(summary)):
         return "not shrunk: no invariant was violated"
+    known = {" ".join(each.text.split()) for each in summary.expectations if each.known_bug}
     for base in cases:
         try:
             trial = trial_from_run(base, summary, read_events(folder), request.plant)
@@ -66,7 +67,7 @@ def _shrink(
             result = confirmer.run(trial, None)
         except InvalidTrialError as error:
             return f"not shrunk: {error}"
-        for violation in result.violations[:1]:
+        for violation in [each for each in result.violations if each.text not in known][:1]:
             for plan, _ in confirmer.store.earlier_findings(trial, violation, own=True):
                 if confirmer.recheck(trial, plan, violation):
                     return f"found before: {plan.path}"

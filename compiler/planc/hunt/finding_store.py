@@ -23,6 +23,7 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
+from planc.syntax.traversal import walk
 from planc_vocabulary import bundled_libraries
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -183,11 +184,12 @@ class FindingStore:
 
 def known_bug_in(finding: n.File) -> str:
     """Return the reason of a finding's `xfail`, or an empty string."""
-    for scenario in finding.declarations:
-        for line in scenario.body if isinstance(scenario, n.Scenario) else ():
-            match line:
-                case n.Setting(word="xfail", arguments=(n.Text() as reason,)):
-                    return " ".join(_literal(reason).split())
+    for node in walk(finding):
+        match node:
+            case (
+                n.Setting(word="xfail", arguments=(n.Text() as reason,)) | n.KnownBug(reason=reason)
+            ):
+                return " ".join(_literal(reason).split())
     return ""
 
 

@@ -259,7 +259,7 @@ def _violations(
         # The runtime reports an exception in the plan's Python as a failed step.
         if is_step and each.kind is not ResultKind.USER_CODE:
             continue
-        text = plan.text[check.span.start : check.span.end] if check else each.text
+        text = _without_mark(check, plan) if check else each.text
         measured = each.measured.partition("\n")[0]
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
@@ -278,6 +278,12 @@ def _violations(
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
+
+
+def _without_mark(check: n.Node, plan: PlanFile) -> str:
+    """Quote a check, so that a finding is still recognized after it was marked as a known bug."""
+    mark: n.KnownBug | None = getattr(check, "xfail", None)
+    return plan.text[check.span.start : mark.span.start if mark else check.span.end]
 
 
 def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:

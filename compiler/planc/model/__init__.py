@@ -4,7 +4,7 @@
 read it. It is JSON-serializable, and every item keeps its source location.
 """
 
-from planc.model.base import Item, Part
+from planc.model.base import Item, Markable, Part
 from planc.model.calls import (
     Action,
     Call,
@@ -220,6 +220,7 @@ __all__ = [
     "LogLine",
     "Loop",
     "Mark",
+    "Markable",
     "Measure",
     "Member",
     "Metrics",

@@ -101,3 +101,10 @@ class Item(Part):
     """A model node with a source location in a plan or a library."""
 
     span: Span
+
+
+class Markable(Item):
+    """A statement whose check `xfail` can mark as a known bug."""
+
+    xfail: str = ""
+    """The reason of the mark, or an empty string."""

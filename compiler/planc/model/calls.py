@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from planc.model.base import Item
+from planc.model.base import Item, Markable
 from planc.model.expressions import Expression, Reference
 
 
@@ -109,7 +109,7 @@ class FlowCall(Item):
     within: float | None = None
 
 
-class FlowExpect(Item):
+class FlowExpect(Markable):
     kind: Literal["flow expect"] = "flow expect"
     condition: Expression
 

@@ -29,6 +29,19 @@ def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
     )
 
 
+def marked_reasons(plan: m.Plan, scenario: m.Scenario) -> list[str]:
+    """Return the reasons of the `xfail` marks on the checks that a scenario may evaluate."""
+    parts = list(m.walk_scenario(plan, scenario))
+    loads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
+    parts += (part for load in loads for part in _sent_parts(plan, load))
+    return sorted({each.xfail for each in parts if isinstance(each, m.Markable) and each.xfail})
+
+
+def known_bug_of(plan: m.Plan, scenario: m.Scenario) -> str:
+    """Return the reasons of all `xfail` marks that concern a scenario, in one line."""
+    return "; ".join(filter(None, (scenario.xfail, *marked_reasons(plan, scenario))))
+
+
 def workloads_of(plan: m.Plan, run: m.Run) -> list[m.Workload]:
     found = (plan.find(each.key) for each in run.workloads)
     return [each for each in found if isinstance(each, m.Workload)]
@@ -76,10 +89,13 @@ def _features(part: m.Part) -> Iterator[Feature]:
 
 
 def _has_flow_check(plan: m.Plan, workload: m.Workload) -> bool:
+    return any(isinstance(each, m.FlowExpect) for each in _sent_parts(plan, workload))
+
+
+def _sent_parts(plan: m.Plan, workload: m.Workload) -> Iterator[m.Part]:
     client, mix = plan.declaration(workload.client.key), dict(workload.mix)
     assert isinstance(client, m.Client)
-    sent = tuple(each for each in client.operations if not mix or mix.get(each.name))
-    return any(isinstance(each, m.FlowExpect) for each in m.walk(sent))
+    return m.walk(tuple(each for each in client.operations if not mix or mix.get(each.name)))
 
 
 def _delivery_limit(part: m.Part) -> float:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from planc.model.base import Item
+from planc.model.base import Item, Markable
 from planc.model.calls import Call, Condition, PythonCall
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, Reference, Window
@@ -28,7 +28,7 @@ class Invoke(Item):
     call: Call
 
 
-class Run(Item):
+class Run(Markable):
     kind: Literal["run"] = "run"
     workloads: tuple[Reference, ...]
     duration: Expression | None
@@ -120,7 +120,7 @@ class Together(Item):
     body: tuple[Statement, ...]
 
 
-class Eventually(Item):
+class Eventually(Markable):
     kind: Literal["eventually"] = "eventually"
     within: Expression
     condition: Condition
@@ -128,32 +128,32 @@ class Eventually(Item):
     """Whether the check is declared to hold under all tolerated faults."""
 
 
-class Always(Item):
+class Always(Markable):
     kind: Literal["always"] = "always"
     condition: Condition
     invariant: bool = False
 
 
-class Never(Item):
+class Never(Markable):
     kind: Literal["never"] = "never"
     condition: Condition
     invariant: bool = False
 
 
-class Stays(Item):
+class Stays(Markable):
     kind: Literal["stays"] = "stays"
     duration: Expression
     condition: Condition
     invariant: bool = False
 
 
-class Explore(Item):
+class Explore(Markable):
     kind: Literal["explore"] = "explore"
     machine: Reference
     steps: Expression
 
 
-class Play(Item):
+class Play(Markable):
     kind: Literal["play"] = "play"
     schedule: Reference
     client: Reference
@@ -322,7 +322,7 @@ Expectation = (
 )
 
 
-class Expect(Item):
+class Expect(Markable):
     kind: Literal["expect"] = "expect"
     expectation: Expectation
     invariant: bool = False

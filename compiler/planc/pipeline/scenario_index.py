@@ -9,6 +9,7 @@ from typing import Any
 
 from planc import model as m
 from planc.model.project_programs import may_run_project_files
+from planc.model.scenario_facts import known_bug_of
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import ON_PORT
@@ -85,7 +86,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
-        "known_bug": scenario.xfail,
+        "known_bug": known_bug_of(plan, scenario),
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }

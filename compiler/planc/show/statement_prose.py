@@ -82,7 +82,7 @@ class StatementDescriber:
         rules = [each for each in body if isinstance(each, m.Always | m.Never)]
         description = f"; meanwhile {'; '.join(map(self.statement, events))}" if events else ""
         if rules:
-            description += f"; throughout, {join_words([self.invariant(each) for each in rules])}"
+            description += f"; throughout, {join_words([self.statement(each) for each in rules])}"
         return description
 
     def at(self, part: m.At) -> str:
@@ -318,7 +318,9 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
 
 
 def _scope(part: m.Statement) -> str:
-    return " (under all tolerated faults)" if getattr(part, "invariant", False) else ""
+    scope = " (under all tolerated faults)" if getattr(part, "invariant", False) else ""
+    reason = part.xfail if isinstance(part, m.Markable) else ""
+    return f"{scope} (this fails because of a known bug: {reason})" if reason else scope
 
 
 def _sentence(text: str) -> str:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from planc import model as m
+from planc.model.scenario_facts import known_bug_of
 from planc.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
 
@@ -56,7 +57,7 @@ class Timeline:
 def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Timeline:
     """Build the timeline of a scenario."""
     note = {True: " (stress on)", False: " (stress off)", None: ""}[plan.stress_of(scenario)]
-    note += " (xfail)" if scenario.xfail else ""
+    note += " (xfail)" if known_bug_of(plan, scenario) else ""
     result = Timeline(scenario.name + note, scenario.span.line)
     walker = _TimelineBuilder(plan, source_text, result)
     end = walker.steps(scenario.body, 0.0)

@@ -260,6 +260,12 @@ class CallStatement(Node):
     call: AnyCall
 
 
+class KnownBug(Node):
+    """`xfail "reason"` after a check."""
+
+    reason: Text
+
+
 class Run(Node):
     workloads: tuple[Name, ...]
     duration: Expr | None
@@ -267,6 +273,7 @@ class Run(Node):
     body: tuple[Statement, ...]
     until: Expr | CallOutcome | None = None
     """The stop condition. If it is set, `duration` is its deadline."""
+    xfail: KnownBug | None = None
 
 
 class Over(Node):
@@ -348,16 +355,19 @@ class Eventually(Node):
     condition: Expr | CallOutcome
     invariant: bool = False
     """Whether the check is declared to hold under all tolerated faults."""
+    xfail: KnownBug | None = None
 
 
 class Always(Node):
     condition: Expr | CallOutcome
     invariant: bool = False
+    xfail: KnownBug | None = None
 
 
 class Never(Node):
     condition: Expr | CallOutcome
     invariant: bool = False
+    xfail: KnownBug | None = None
 
 
 class Abort(Node):
@@ -368,11 +378,13 @@ class Stays(Node):
     duration: Expr
     condition: Expr | CallOutcome
     invariant: bool = False
+    xfail: KnownBug | None = None
 
 
 class Explore(Node):
     machine: Name
     steps: Expr
+    xfail: KnownBug | None = None
 
 
 class Play(Node):
@@ -382,6 +394,7 @@ class Play(Node):
     client: Name
     level: Expr | None
     showing: Expr | None
+    xfail: KnownBug | None = None
 
 
 class Heal(Node):
@@ -568,6 +581,7 @@ Expectation = (
 class Expect(Node):
     expectation: Expectation
     invariant: bool = False
+    xfail: KnownBug | None = None
 
 
 class Broken(Node):
@@ -774,6 +788,7 @@ class FlowCall(Node):
 
 class FlowExpect(Node):
     condition: Expr
+    xfail: KnownBug | None = None
 
 
 class FlowWait(Node):

@@ -174,6 +174,7 @@ class Lifecycle:
                 raise
             # An `assert` in an ejected test is a check of its author, and no bug in planc.
             failed = StepFailed(str(error) or "an assertion failed")
+            failed.is_check = True
             raise failed.with_traceback(error.__traceback__) from None
         finally:
             self.recorder.end_scenario = None

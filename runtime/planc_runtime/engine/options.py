@@ -49,6 +49,8 @@ class Options:
     """See `SessionRequest`, also for the next two."""
     stays_up: bool = False
     prepared_faults: frozenset[str] = frozenset()
+    ignore_xfail: bool = False
+    """True if a check that is marked as a known bug fails like any other."""
 
     @property
     def plants(self) -> list[str]:

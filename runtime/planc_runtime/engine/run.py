@@ -26,8 +26,10 @@ from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.errors import NotSupported
+from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import AS_EXPECTED
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.additions import Added
 from planc_vocabulary.controls.argument_parser import parse_control
@@ -137,16 +139,18 @@ def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Opt
         return not (binding is ScenarioVerdict.FAILED and options.stop_at == ANY_CHECK)
     if summary.verdict is ScenarioVerdict.FAILED:
         return binding is not ScenarioVerdict.FAILED
+    if summary.verdict is ScenarioVerdict.XFAILED:
+        known = (each for each in summary.expectations if each.result is Result.XFAILED)
+        return not all(stress.binds(each, overloaded=notes.turned_away > 0) for each in known)
     return (
-        summary.verdict is ScenarioVerdict.INCONCLUSIVE
-        and binding is ScenarioVerdict.PASSED
-        and not is_trial
+        summary.verdict is ScenarioVerdict.INCONCLUSIVE and binding in AS_EXPECTED and not is_trial
     )
 
 
 def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:
     """Run a scenario that was called as a plain function. Raises ScenarioFailed."""
-    summary, _ = run_scenario(declaration, parameters, Options(), Test(declaration.function))
+    options = Options(ignore_xfail=True)
+    summary, _ = run_scenario(declaration, parameters, options, Test(declaration.function))
     if summary.verdict is ScenarioVerdict.SKIPPED:
         raise NotSupported(summary.backend, summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:

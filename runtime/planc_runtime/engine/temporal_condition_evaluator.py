@@ -35,7 +35,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.wait_extender import Evidence, Extension, WaitExtender
-from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed
+from planc_runtime.errors import Inconclusive, Overloaded, PlancError, StepFailed, UserCodeFailed
 from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.exchange import RequestFailed
@@ -530,7 +530,13 @@ class CallMonitor(InvariantMonitor):
         is_inverted = not wanted and condition.wanted == "ok"
         if is_inverted:
             condition, wanted = replace(condition, wanted="fails"), True
-        found = await self.conditions.sample_call(condition, self.context.now(), wanted)
+        try:
+            found = await self.conditions.sample_call(condition, self.context.now(), wanted)
+        except UserCodeFailed as error:
+            # A failed `assert` ends the scenario, unless it is a known bug.
+            if error.exception or not self.recorder.known_bug_at(self.location):
+                raise
+            return Sample(not self.wanted, [error.message])
         if wanted and found.holds and found.doubt:
             return Sample(None, found.seen, [found.doubt])
         if found.holds is None:

@@ -20,6 +20,8 @@ class Result(StrEnum):
     PASSED = "passed"
     FAILED = "failed"
     INCONCLUSIVE = "inconclusive"
+    XFAILED = "xfailed"
+    """A stored failure of a check that is marked as a known bug. No checker returns it."""
 
 
 class Concern(StrEnum):

@@ -13,7 +13,7 @@ from typing import Any
 from planc_runtime.plan.compound_expr import Between
 from planc_runtime.plan.expr import Expr, describe
 from planc_runtime.plan.fault_formatting import fault_text
-from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_vocabulary.io_steps import Moment, Verb
 
 
@@ -283,16 +283,16 @@ def do_mark(name: Any) -> Action:
     return Step("mark", (name,), {}, caller_location())
 
 
-def do_eventually(condition: Any, within: Any) -> Action:
+def do_eventually(condition: Any, within: Any, *, xfail: str = "") -> Action:
     """Expect a condition to become true, as an action."""
-    return Step("eventually", (condition,), {"within": within}, caller_location())
+    return Step("eventually", (condition,), {"within": within}, marked(caller_location(), xfail))
 
 
-def do_stays(condition: Any, seconds: Any) -> Action:
+def do_stays(condition: Any, seconds: Any, *, xfail: str = "") -> Action:
     """Expect a condition to stay true, as an action."""
-    return Step("stays", (condition,), {"seconds": seconds}, caller_location())
+    return Step("stays", (condition,), {"seconds": seconds}, marked(caller_location(), xfail))
 
 
-def do_expect(expectation: Any, window: Any = None) -> Action:
+def do_expect(expectation: Any, window: Any = None, *, xfail: str = "") -> Action:
     """Check an expectation, as an action."""
-    return Step("expect", (expectation,), {"window": window}, caller_location())
+    return Step("expect", (expectation,), {"window": window}, marked(caller_location(), xfail))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.location import SourceLocation, caller_location, marked
 
 POLL_INTERVAL = 0.1
 
@@ -54,9 +54,9 @@ def flow_call(
     return FlowCall(operation, arguments, name, until, every, within)
 
 
-def flow_expect(condition: Any) -> FlowExpect:
+def flow_expect(condition: Any, *, xfail: str = "") -> FlowExpect:
     """Describe a condition that must hold whenever a flow reaches it."""
-    return FlowExpect(condition, caller_location())
+    return FlowExpect(condition, marked(caller_location(), xfail))
 
 
 def flow_wait(seconds: float) -> FlowWait:

@@ -17,6 +17,22 @@ class SourceLocation:
     line: int
 
 
+@dataclass(frozen=True, slots=True)
+class MarkedLocation(SourceLocation):
+    """The line of a check with `xfail`.
+
+    Every check hands its location to the recorder, however late it is decided, so the mark travels
+    with it.
+    """
+
+    known_bug: str
+
+
+def marked(location: SourceLocation, xfail: str) -> SourceLocation:
+    """Return the location of a check with the reason of its mark, if it has one."""
+    return MarkedLocation(location.file, location.line, xfail) if xfail else location
+
+
 _FORWARDING_MODULES = ("planc_runtime.plan.", "planc_runtime.api", "planc_vocabulary.aliasing")
 """Modules that only forward calls from a plan. Their frames are skipped."""
 

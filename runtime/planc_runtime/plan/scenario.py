@@ -76,6 +76,8 @@ class ScenarioDeclaration:
     """See `scenario`."""
     fixtures: Mapping[str, Any] = field(default_factory=dict)
     """The values of `fixture_names` in one test."""
+    known_bugs: tuple[str, ...] = ()
+    """See `scenario`."""
 
     @property
     def columns(self) -> list[str]:
@@ -136,18 +138,26 @@ class Timeline(Protocol):
     def do(self, *actions: Action) -> None:
         """Schedule actions at the start of the block."""
 
-    def always(self, condition: Any) -> None:
+    def always(self, condition: Any, *, xfail: str = "") -> None:
         """Expect a condition to hold in every observation until the block ends."""
 
-    def never(self, condition: Any) -> None:
+    def never(self, condition: Any, *, xfail: str = "") -> None:
         """Expect a condition to hold in no observation until the block ends."""
 
 
 class Scenario(Protocol):
-    """The statements of a scenario. A failed step ends it; a failed expectation does not."""
+    """The statements of a scenario. A failed step ends it; a failed expectation does not.
+
+    `xfail` marks one check as a known bug, and gives the reason.
+    """
 
     def run(
-        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
+        self,
+        *workloads: Workload | Suite,
+        seconds: Any = None,
+        rate: Any = None,
+        until: Any = None,
+        xfail: str = "",
     ) -> AbstractAsyncContextManager[Timeline]:
         """Run workloads. Leaving the block waits for its duration to pass, then heals its faults.
 
@@ -218,29 +228,37 @@ class Scenario(Protocol):
     def mark(self, name: Any) -> None:
         """Record a named mark at the current time."""
 
-    async def eventually(self, condition: Any, within: Any) -> None:
+    async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
         """Expect a condition to become true within a number of seconds."""
 
-    async def stays(self, condition: Any, seconds: Any) -> None:
+    async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
         """Expect a condition to hold for a number of seconds from now."""
 
-    def always(self, condition: Any) -> None:
+    def always(self, condition: Any, *, xfail: str = "") -> None:
         """Expect a condition to hold until the scenario ends."""
 
-    def never(self, condition: Any) -> None:
+    def never(self, condition: Any, *, xfail: str = "") -> None:
         """Expect a condition not to hold until the scenario ends."""
 
     async def abort_when(self, condition: Any) -> None:
         """Stop the load, heal all faults and end the scenario as soon as a condition holds."""
 
-    async def expect(self, expectation: Any, window: Window | None = None) -> None:
+    async def expect(
+        self, expectation: Any, window: Window | None = None, *, xfail: str = ""
+    ) -> None:
         """Check an expectation."""
 
-    async def explore(self, machine: StateMachine, steps: Any) -> None:
+    async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
         """Explore a state machine with a random walk of legal and illegal events."""
 
     async def play(
-        self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
+        self,
+        schedule: Schedule,
+        client: Client,
+        at: Any = None,
+        showing: Any = None,
+        *,
+        xfail: str = "",
     ) -> None:
         """Run the interleavings of a schedule, and expect exactly the anomalies in `showing`."""
 
@@ -316,6 +334,7 @@ def scenario(
     only_on: Sequence[str] = (),
     skip_on: Mapping[str, str] | None = None,
     xfail: str = "",
+    known_bugs: Sequence[str] = (),
     mortal: bool = False,
     idle_faults: bool = False,
     units: Mapping[str, str] | None = None,
@@ -334,6 +353,8 @@ def scenario(
     `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
     which a kind of fault is confined, so that other pods get no agent for it. `builds` lists the
     services that the body starts, so that their build commands run before the first node.
+    `xfail` marks the whole scenario as a known bug. `known_bugs` lists the reasons of the marks on
+    its checks, so that `planc mutate` can leave it out.
     """
     location = caller_location()
 
@@ -355,6 +376,7 @@ def scenario(
             only_on=tuple(only_on),
             skip_on=skip_on or {},
             xfail=xfail,
+            known_bugs=tuple(known_bugs),
             mortal=mortal,
             idle_faults=idle_faults,
             parameters=getattr(body, PARAMETERS, ()),

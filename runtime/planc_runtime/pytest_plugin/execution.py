@@ -22,6 +22,7 @@ from planc_runtime.pytest_plugin.report_folders import plan_of
 from planc_runtime.pytest_plugin.scenario_items import (
     DECLARATION,
     NOTE,
+    WHOLE_SCENARIO,
     ReportNote,
     declaration_of,
     parameters_of,
@@ -106,15 +107,19 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     if declaration is None:
         return None
     from planc_runtime.engine.summary.failure_message import ScenarioFailed
+    from planc_runtime.results.known_bugs import reasons_of
     from planc_runtime.results.summary import ScenarioVerdict
 
-    if request_of(pyfuncitem.config).skip_known_bugs and (
-        mark := pyfuncitem.stash.get(xfailed_key, None)
-    ):
-        pytest.xfail(mark.reason)
+    if request_of(pyfuncitem.config).skip_known_bugs:
+        if mark := pyfuncitem.stash.get(xfailed_key, None):
+            pytest.xfail(mark.reason)
+        if declaration.known_bugs:
+            pytest.xfail("; ".join(declaration.known_bugs))
     summary = _run(pyfuncitem, declaration.with_fixtures(pyfuncitem.funcargs))
     if summary.verdict is ScenarioVerdict.SKIPPED:
         pytest.skip(summary.because)
+    if summary.verdict is ScenarioVerdict.XFAILED:
+        pytest.xfail(reasons_of(summary.expectations))
     if summary.verdict is not ScenarioVerdict.PASSED:
         raise ScenarioFailed(summary)
     return True
@@ -220,6 +225,7 @@ def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options
         stays_up=request.stays_up,
         prepared_faults=frozenset(request.prepared_faults),
         debug=bool(item.config.getoption("usepdb", False)),
+        ignore_xfail=bool(item.config.getoption("runxfail", False)),
     )
 
 
@@ -260,20 +266,23 @@ def pytest_runtest_makereport(
         report = yield
     finally:
         vars(item).pop("repr_failure", None)
-    is_strict = summary is not None and error is None and _defer_unexpected_pass(item, report)
-    _reject_excused_error(report, error, failure)
+    is_strict = summary is not None and _defer_unexpected_pass(item, report, error)
+    unexcused = _missed_checks(item, report, failure)
+    _reject_excused_error(report, error, None if unexcused else failure)
     reason = getattr(report, "wasxfail", None)
     vars(report)[NOTE] = ReportNote(
         folder=item.stash.get(_FOLDER, ""),
         is_verdict=failure is not None,
         exception="" if failure else _redactor().data(_message_of(item, call)),
         known_bug="" if reason is None else str(reason) or "it has the tag or mark `xfail`",
-        is_strict=is_strict,
+        shown_bugs=_shown_bugs(report, summary, is_strict=is_strict),
+        unexcused=unexcused,
     )._asdict()
     if report.failed and failure is not None:
         from planc_runtime.debugger import DebuggerState
 
-        report.longrepr = _representation(item, failure)
+        because = "\n".join(filter(None, (failure.because, unexcused)))
+        report.longrepr = _representation(item, failure.model_copy(update={"because": because}))
         if DebuggerState.inspected:
             # The debugger already stopped at the failure. pytest's would stop after the teardown.
             call.excinfo = None
@@ -291,13 +300,47 @@ def _redact(report: pytest.TestReport) -> None:
             report.longrepr = text
 
 
-def _defer_unexpected_pass(item: pytest.Item, report: pytest.TestReport) -> bool:
-    """Leave the pass of a strict `xfail` to the controller, which sees all repetitions."""
+def _defer_unexpected_pass(
+    item: pytest.Item, report: pytest.TestReport, error: BaseException | None
+) -> bool:
+    """Leave the pass of a strict `xfail` to the controller, which sees all repetitions.
+
+    Return whether the test has such a mark.
+    """
     mark = item.stash.get(xfailed_key, None)
     if mark is None or not mark.strict or item.config.getoption("runxfail"):
         return False
-    report.outcome, report.longrepr, report.wasxfail = "passed", None, mark.reason
+    if error is None:
+        report.outcome, report.longrepr, report.wasxfail = "passed", None, mark.reason
     return True
+
+
+def _missed_checks(
+    item: pytest.Item, report: pytest.TestReport, failure: ScenarioSummary | None
+) -> str:
+    """Return why a failure that pytest has excused counts all the same, or an empty string."""
+    from planc_runtime.results.known_bugs import missed_checks
+    from planc_runtime.results.summary import ScenarioVerdict
+    from planc_vocabulary.scenario_facts import Feature
+
+    if not (failure and failure.verdict is ScenarioVerdict.FAILED and hasattr(report, "wasxfail")):
+        return ""
+    assert isinstance(item, pytest.Function)
+    features = _imported_declaration(item).facts.features
+    cause = missed_checks(failure, has_expectations=Feature.EXPECTATION in features)
+    return cause and f"`xfail` does not excuse a run that did not reach its checks: {cause}"
+
+
+def _shown_bugs(
+    report: pytest.TestReport, summary: ScenarioSummary | None, *, is_strict: bool
+) -> dict[str, bool] | None:
+    from planc_runtime.results.known_bugs import shown_bugs
+    from planc_runtime.results.summary import ScenarioVerdict
+
+    if summary is None or report.failed or summary.verdict is ScenarioVerdict.SKIPPED:
+        return None
+    whole = {WHOLE_SCENARIO: summary.verdict is ScenarioVerdict.FAILED} if is_strict else {}
+    return whole | shown_bugs(summary)
 
 
 def _reject_excused_error(

@@ -15,8 +15,9 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.pytest_plugin.scenario_items import CollectedTest, ReportNote, note_of
+from planc_runtime.pytest_plugin.scenario_items import WHOLE_SCENARIO, CollectedTest, note_of
 from planc_runtime.results.file_names import make_portable
+from planc_runtime.results.known_bugs import narrowing_advice, reasons_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
@@ -35,7 +36,7 @@ class _Entry:
     reports: dict[str, pytest.TestReport] = field(default_factory=dict)
     """The reports of the current attempt, by phase."""
     earlier_attempts: list[str] = field(default_factory=list)
-    has_passed: bool = False
+    shown_bugs: dict[str, bool] | None = None
     is_unexpected_pass: bool = False
     result: ScenarioResult | None = None
 
@@ -77,8 +78,9 @@ class ResultRecorder:
             entry.reports.clear()
         if report.outcome not in _FINAL_OUTCOMES and not _will_be_repeated(entry):
             entry.earlier_attempts.append(_text_of(report).partition("\n")[0])
-        if report.when == "call" and report.passed and note.is_strict:
-            self._fail_if_always_passed(entry, report, note)
+        if report.when == "call" and report.outcome in _FINAL_OUTCOMES:
+            entry.shown_bugs = note.shown_bugs
+            self._fail_if_always_passed(entry, report)
         entry.reports[report.when] = report
         if report.when not in ("setup", "call") and _has_outcome(entry):
             self._conclude(entry)
@@ -110,20 +112,27 @@ class ResultRecorder:
                 with suppress(OSError):
                     summary.write(entry.folder)
 
-    def _fail_if_always_passed(
-        self, entry: _Entry, report: pytest.TestReport, note: ReportNote
-    ) -> None:
-        """Fail the last repetition of a known bug if none has shown it. Few seeds may do so."""
-        entry.has_passed = True
-        runs = self._repetitions[entry.test.case]
-        if all(each.has_passed for each in runs):
+    def _fail_if_always_passed(self, entry: _Entry, report: pytest.TestReport) -> None:
+        """Fail the last repetition if none has shown the bug of a mark. Few seeds may do so."""
+        runs = [each.shown_bugs for each in self._repetitions[entry.test.case]]
+        if None in runs or not any(runs):
+            return
+        shown: dict[str, bool] = {}
+        for mark, has_failed in (pair for each in runs if each for pair in each.items()):
+            shown[mark] = shown.get(mark, False) or has_failed
+        seeds = f" with all {len(runs)} seeds" if len(runs) > 1 else ""
+        reason = self._summary(entry).known_bug or note_of(report).known_bug
+        passed = [
+            f"it passed{seeds}, but is marked as a known bug: {reason}"
+            if mark == WHOLE_SCENARIO
+            else f"a check passed{seeds}, but is marked as a known bug: {mark}"
+            for mark, has_failed in shown.items()
+            if not has_failed
+        ]
+        if passed:
             entry.is_unexpected_pass = True
-            seeds = f" with all {len(runs)} seeds" if len(runs) > 1 else ""
             report.outcome = "failed"
-            report.longrepr = (
-                f"it passed{seeds}, but is marked as a known bug: {note.known_bug}\n"
-                "if the bug is fixed, remove `xfail`"
-            )
+            report.longrepr = "\n".join([*passed, "if the bug is fixed, remove `xfail`"])
             vars(report).pop("wasxfail", None)
 
     def _conclude(self, entry: _Entry) -> None:
@@ -133,6 +142,7 @@ class ResultRecorder:
             make_portable(entry.folder)  # The engine died before it could.
         for report in entry.reports.values():
             _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
+        summary.known_bug = summary.known_bug or reasons_of(summary.expectations)
         self._store(entry, summary)
 
     def _summary(self, entry: _Entry) -> ScenarioSummary:
@@ -167,6 +177,7 @@ def _apply(
 ) -> None:
     note, is_call = note_of(report), report.when == "call"
     is_undecided = summary.verdict is ScenarioVerdict.INTERRUPTED
+    is_marked_in_plan = bool(summary.known_bug)
     summary.known_bug = note.known_bug or summary.known_bug
     if report.when not in _PHASES:
         _record_death(summary, report)
@@ -182,7 +193,10 @@ def _apply(
         _skip(summary, tagged or known or f"pytest skipped it: {_text_of(report)}")
     elif is_call and is_undecided:
         _add_error(summary, "a pytest plug-in or a conftest.py kept the scenario from running")
+    elif note.unexcused:
+        summary.because += f"\n{note.unexcused}"
     elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
+        summary.remarks += filter(None, [narrowing_advice(summary)] if is_marked_in_plan else [])
         because = f"known bug: {note.known_bug}\n{summary.because}"
         set_verdict(summary, Ending.EXPECTED_FAILURE, because)
 

@@ -37,6 +37,10 @@ class CollectedTest(NamedTuple):
         return self.plan, self.name
 
 
+WHOLE_SCENARIO = ""
+"""The key of the mark on a scenario among those of its checks."""
+
+
 class ReportNote(NamedTuple):
     """What the process that ran a scenario adds to a report for the controller."""
 
@@ -47,8 +51,10 @@ class ReportNote(NamedTuple):
     exception: str = ""
     """The message of any other exception, without secrets."""
     known_bug: str = ""
-    is_strict: bool = False
-    """True if the scenario must not pass."""
+    shown_bugs: dict[str, bool] | None = None
+    """Whether each strict mark has shown its bug, or None if the test failed or was skipped."""
+    unexcused: str = ""
+    """Why `xfail` on the scenario does not excuse its failure."""
 
 
 def note_of(report: pytest.TestReport) -> ReportNote:

@@ -15,7 +15,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 SOURCE_FILE = "source.plan"
 NOT_REACHED = "not reached"
-WORST_FIRST = ("failed", "inconclusive", NOT_REACHED, "passed")
+WORST_FIRST = ("failed", "inconclusive", "xfailed", NOT_REACHED, "passed")
 TRIGGERED_STATEMENT = re.compile(r"\s*(at|when|after|every)\b")
 """A statement that may never be triggered although its block ran to the end."""
 ENDED = frozenset(

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
 EVIDENCE_LINES = 12
@@ -41,8 +41,12 @@ class Row(NamedTuple):
 
 
 def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
-    """Return the failed expectations, and then the inconclusive ones."""
-    results = (Result.FAILED, Result.INCONCLUSIVE)
+    """Return the failed expectations, and then the inconclusive ones.
+
+    A known bug is among them only if the verdict rests on it.
+    """
+    known = [Result.XFAILED] if summary.verdict is ScenarioVerdict.XFAILED else []
+    results = (Result.FAILED, *known, Result.INCONCLUSIVE)
     return [each for result in results for each in summary.expectations if each.result is result]
 
 

@@ -43,7 +43,7 @@ class ScenarioVerdict(StrEnum):
     INTERRUPTED = "interrupted"
     """The run ended before the scenario did."""
     XFAILED = "xfailed"
-    """It failed, and is marked as a known bug. This neither fails a run nor counts as a pass."""
+    """Only what is marked as a known bug failed. This neither fails a run nor counts as a pass."""
 
 
 class ExpectationSummary(Record):
@@ -70,6 +70,8 @@ class ExpectationSummary(Record):
     """A heading and the nodes' log lines that are nearest to the violation and mention it."""
     run: Run | None = None
     """The run that gave this result, if it is not that of the summary."""
+    known_bug: str = ""
+    """The reason of the statement's `xfail`, whatever the result is."""
 
 
 class Reason(Record):
@@ -290,12 +292,14 @@ class ScenarioSummary(Record):
     def caveats(self) -> list[str]:
         """What a reader must know besides the verdict and its reason."""
         is_unsaid = self.known_bug and self.known_bug not in self.because
+        marked = dict.fromkeys(each.line for each in self.expectations if each.known_bug)
+        only = f" (only at {', '.join(marked)})" if marked else ""
         killed = ", ".join(self.killed_nodes)
         # The faults of the other run are not stored.
         run = f" (in the {self.run} run)" if self.other_run else ""
         return [
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
-            *([f"known bug: {self.known_bug}"] if is_unsaid else []),
+            *([f"known bug{only}: {self.known_bug}"] if is_unsaid else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
             *(text + run for text in shortfalls(self.faults)),
             *spared_code(self.faults),

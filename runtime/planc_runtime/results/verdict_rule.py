@@ -32,12 +32,14 @@ class Ending(Enum):
     ERROR = auto()
     INTERRUPTED = auto()
     EXPECTED_FAILURE = auto()
-    """It failed, and is marked as a known bug."""
+    """It failed, and the whole scenario is marked as a known bug."""
     UNEXPECTED_PASS = auto()
     """It passed, although it is marked as a known bug."""
 
 
-JUDGED = (ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.FAILED)
+AS_EXPECTED = (ScenarioVerdict.PASSED, ScenarioVerdict.XFAILED)
+"""The verdicts of a run that did what its plan says."""
+JUDGED = (*AS_EXPECTED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.FAILED)
 """The verdicts that say something about the system under test."""
 _WHATEVER_THE_RESULTS = {
     # A process that is killed leaves this verdict behind, so it must not be a pass.
@@ -69,7 +71,7 @@ def verdict_of(
     has_reason = any(each.kind not in tolerated for each in reasons)
     if ending is Ending.INCOMPLETE or Result.INCONCLUSIVE in results or has_reason:
         return ScenarioVerdict.INCONCLUSIVE
-    return ScenarioVerdict.PASSED
+    return ScenarioVerdict.XFAILED if Result.XFAILED in results else ScenarioVerdict.PASSED
 
 
 def set_verdict(

@@ -44,7 +44,8 @@ def check(plan: Subject) -> Iterator[Finding]:
         after = {id(each.part) for each in timeline.checks if each.order > last_load}
         seen: dict[Any, m.Expect] = {}
         for each in final:
-            if id(each) not in after:
+            # A limit that is a known bug does not make a looser one redundant.
+            if id(each) not in after or each.xfail:
                 continue
             key = shape(each.expectation)
             if key in seen:

@@ -122,7 +122,7 @@ class Calls(Expressions):
         return n.FlowCall(span, name, operation, arguments or (), *poll)
 
     def flow_expect(self, span: Span, children: Children) -> n.FlowExpect:
-        return n.FlowExpect(span, children[0])
+        return n.FlowExpect(span, *children)
 
     def flow_wait(self, span: Span, children: Children) -> n.FlowWait:
         return n.FlowWait(span, children[0])

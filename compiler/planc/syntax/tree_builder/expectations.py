@@ -16,7 +16,7 @@ from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, STATISTICS, T
 
 class Expectations(Faults):
     def expect(self, span: Span, children: Children) -> n.Expect:
-        return n.Expect(span, children[0])
+        return n.Expect(span, children[0], xfail=children[1])
 
     def expect_condition(self, span: Span, children: Children) -> n.ExpectCondition:
         return n.ExpectCondition(span, children[0], children[1])

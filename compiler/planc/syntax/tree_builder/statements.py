@@ -21,13 +21,16 @@ class Statements(Expectations):
     def let(self, span: Span, children: Children) -> n.Let:
         return n.Let(span, children[0], children[1])
 
+    def known_bug(self, span: Span, children: Children) -> n.KnownBug:
+        return n.KnownBug(span, children[0])
+
     def run(self, span: Span, children: Children) -> n.Run:
-        *workloads, duration, rate, body = children
-        return n.Run(span, tuple(workloads), duration, rate, body or ())
+        *workloads, duration, rate, mark, body = children
+        return n.Run(span, tuple(workloads), duration, rate, body or (), xfail=mark)
 
     def run_until(self, span: Span, children: Children) -> n.Run:
-        *workloads, until, within, rate, body = children
-        return n.Run(span, tuple(workloads), within, rate, body or (), _wait_condition(until))
+        *workloads, until, within, rate, mark, body = children
+        return n.Run(span, tuple(workloads), within, rate, body or (), _wait_condition(until), mark)
 
     def over(self, span: Span, children: Children) -> n.Over:
         return n.Over(span, children[0], children[1])
@@ -101,29 +104,30 @@ class Statements(Expectations):
         return n.Together(span, children[0])
 
     def eventually(self, span: Span, children: Children) -> n.Eventually:
-        return n.Eventually(span, children[0], _wait_condition(children[1]))
+        return n.Eventually(span, children[0], _wait_condition(children[1]), xfail=children[2])
 
     def eventually_until(self, span: Span, children: Children) -> n.Eventually:
-        return self.eventually(span, children[::-1])
+        condition, within, mark = children
+        return self.eventually(span, [within, condition, mark])
 
     def always(self, span: Span, children: Children) -> n.Always:
-        return n.Always(span, _wait_condition(children[0]))
+        return n.Always(span, _wait_condition(children[0]), xfail=children[1])
 
     def abort(self, span: Span, children: Children) -> n.Abort:
         return n.Abort(span, children[0])
 
     def never(self, span: Span, children: Children) -> n.Never:
-        return n.Never(span, _wait_condition(children[0]))
+        return n.Never(span, _wait_condition(children[0]), xfail=children[1])
 
     def stays(self, span: Span, children: Children) -> n.Stays:
-        return n.Stays(span, children[0], _wait_condition(children[1]))
+        return n.Stays(span, children[0], _wait_condition(children[1]), xfail=children[2])
 
     def invariant(self, span: Span, children: Children) -> n.Node:
         check: n.Node = with_fields(children[0], span=span, invariant=True)
         return check
 
     def explore(self, span: Span, children: Children) -> n.Explore:
-        return n.Explore(span, children[0], children[1])
+        return n.Explore(span, *children)
 
     def play(self, span: Span, children: Children) -> n.Play:
         return n.Play(span, *children)

@@ -48,7 +48,8 @@ class HoldServer:
         """Serve the command until it releases the cluster, if it wants this one."""
         options, summary = self.config.options, self.recorder.summary
         wanted = ScenarioVerdict.PASSED if options.stays_up else ScenarioVerdict.FAILED
-        if summary.verdict is not wanted or summary.known_bug or not self.topology.nodes():
+        is_known = self.config.declaration.xfail
+        if summary.verdict is not wanted or is_known or not self.topology.nodes():
             return
         if options.hold_fd is None or not self.topology.world.real_time:
             return

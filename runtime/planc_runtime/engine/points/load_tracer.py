@@ -44,7 +44,12 @@ class LoadTracer(Explorer):
 
     @asynccontextmanager
     async def run(
-        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
+        self,
+        *workloads: Workload | Suite,
+        seconds: Any = None,
+        rate: Any = None,
+        until: Any = None,
+        xfail: str = "",
     ) -> AsyncIterator[Block]:
         await self._change_phase()
         async with super().run(*workloads, seconds=seconds, rate=rate, until=until) as block:

@@ -17,7 +17,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.location import caller_location
+from planc_runtime.plan.location import caller_location, marked
 from planc_runtime.plan.sourcemap import PlanLine
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.02, 0.5
@@ -30,8 +30,10 @@ class QuickChecks(Interpreter):
         self._waited_until = 0.0
         """The time until which a check last had to wait."""
 
-    async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        location = caller_location()
+    async def expect(
+        self, expectation: Any, window: Window | None = None, *, xfail: str = ""
+    ) -> None:
+        location = marked(caller_location(), xfail)
         line = self._config.line(location)
         is_quick = self._is_quick_at(line) or self._cannot_fail_later(expectation)
         if not isinstance(expectation, Appears | Agrees) or not is_quick:

@@ -13,7 +13,7 @@ from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.errors import Inconclusive
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.actions import Action, Heal
-from planc_runtime.plan.location import caller_location
+from planc_runtime.plan.location import caller_location, marked
 from planc_vocabulary.result_kinds import ResultKind
 
 _ONE_ATTEMPT = 0.3
@@ -25,9 +25,9 @@ class RoundChecks(QuickChecks):
         super().__init__(*parts)
         self._recovery = recovery
 
-    async def eventually(self, condition: Any, within: Any) -> None:
+    async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
         began = self._context.now()
-        await self._steps.eventually(caller_location(), condition, within)
+        await self._steps.eventually(marked(caller_location(), xfail), condition, within)
         if self._context.now() - began > _ONE_ATTEMPT:
             self._waited_until = self._context.now()
 

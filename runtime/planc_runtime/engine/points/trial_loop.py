@@ -154,7 +154,12 @@ class TrialLoop(Explorer):
     # --- the operation ----------------------------------------------------------------------------
 
     def run(
-        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
+        self,
+        *workloads: Workload | Suite,
+        seconds: Any = None,
+        rate: Any = None,
+        until: Any = None,
+        xfail: str = "",
     ) -> AbstractAsyncContextManager[Block]:
         assignment, names = self._state.assignment, [each.name for each in workloads]
         clients = [each for each in workloads if isinstance(each, Workload)]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import traceback
 from collections.abc import Callable, Iterator
@@ -18,10 +19,13 @@ from planc_runtime.engine.state.notifier import Notifier
 from planc_runtime.engine.state.run_notes import Claim, RunNotes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
-from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.location import MarkedLocation, SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
+
+_MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
+"""The mark in a quoted line. Trends and reports know a check by its text, with or without it."""
 
 
 class Recorder:
@@ -97,7 +101,14 @@ class Recorder:
         """
         self.check_failed(self._config.declaration.location)
         is_real = not traits_of(self._config.options.backend).simulated
-        if is_after_step and is_real and not self.quiet and (end := self.end_scenario):
+        # `xfail` on the scenario excuses only a run that has reached its checks.
+        is_needed = self._config.declaration.xfail and not self._config.options.ignore_xfail
+        if (
+            is_after_step
+            and is_real
+            and not (self.quiet or is_needed)
+            and (end := self.end_scenario)
+        ):
             self.end_scenario = None
             end()
 
@@ -116,6 +127,12 @@ class Recorder:
         line = replace(locate_scenario(self._config.declaration), text="")
         self._record(None, line, text, verdict, concern)
 
+    def known_bug_at(self, location: SourceLocation | None) -> str:
+        """Return the reason of the mark that excuses a check, or an empty string."""
+        if isinstance(location, MarkedLocation) and not self._config.options.ignore_xfail:
+            return location.known_bug
+        return ""
+
     @property
     def has_failed(self) -> bool:
         return any(each.result is Result.FAILED for each in self.summary.expectations)
@@ -128,12 +145,16 @@ class Recorder:
         verdict: Verdict,
         concern: Concern,
     ) -> None:
-        further = set(verdict.further)
+        further, known_bug = set(verdict.further), self.known_bug_at(location)
+        if isinstance(location, MarkedLocation):
+            line = replace(line, text=_MARK.sub("", line.text))
+        result = Result.XFAILED if known_bug and verdict.result is Result.FAILED else verdict.result
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),
                 text=line.text or text,
-                result=verdict.result,
+                result=result,
+                known_bug=known_bug,
                 concern=concern,
                 kind=verdict.kind,
                 symptom=verdict.symptom if verdict.result is Result.FAILED else "",
@@ -150,12 +171,12 @@ class Recorder:
             "expectation",
             line=str(line),
             text=line.text or text,
-            result=verdict.result.value,
+            result=result.value,
             measured=verdict.measured,
         )
-        if verdict.result is Result.FAILED:
+        if result is Result.FAILED:
             self.check_failed(location)
-        if self._config.options.debug and verdict.result is Result.FAILED and not self.quiet:
+        if self._config.options.debug and result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
 
     def debug_error(self, error: BaseException) -> None:

@@ -26,7 +26,8 @@ from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
-from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.location import SourceLocation, marked
+from planc_runtime.results.known_bugs import reasons_of
 from planc_runtime.results.summary import ExpectationSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -83,6 +84,8 @@ class LargestSearch(AsyncIterator[Expr]):
         self._first_workload = 0
         self._backlog = ""
         """The reason why this trial may be measuring the backlog of the previous one."""
+        self._known_bug = ""
+        """The reasons of the marks on the limits that steer the search."""
 
     def __aiter__(self) -> AsyncIterator[Expr]:
         return self
@@ -116,19 +119,17 @@ class LargestSearch(AsyncIterator[Expr]):
         self._phases.since = -math.inf
         thresholds = set(map(id, self._thresholds))
         self._thresholds.clear()
-        violations = [
-            each
-            for each in results
-            if each.result is Result.FAILED
-            and each.concern is Concern.SAFETY
-            and id(each) not in thresholds
-        ]
-        for each in violations:
+        invariants = [e for e in results if e.concern is Concern.SAFETY and id(e) not in thresholds]
+        violations = [each for each in invariants if each.result is Result.FAILED]
+        known = [e for e in invariants if e.known_bug and e.result is not Result.INCONCLUSIVE]
+        for each in (*violations, *known):
             each.measured = (
                 f"at {self._name} = {self._format_value(self._values[index])}: {each.measured}"
             )
-        expectations += violations
-        result, because, kind = _result(results, lag_reason)
+        expectations += (*violations, *known)
+        limits = [each for each in results if all(each is not e for e in known)]
+        self._known_bug = reasons_of(limits) or self._known_bug
+        result, because, kind = _result([*map(_as_limit, limits)] or known, lag_reason)
         if result is Result.FAILED and self._backlog:
             result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
         self._trials[index] = SearchTrial(self._values[index], result, because, results, kind)
@@ -169,8 +170,11 @@ class LargestSearch(AsyncIterator[Expr]):
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
         verdict = Verdict(result, found, wanted, (), data, kind)
+        # A mark on a limit says that no value meets it, and excuses no other limit.
+        missed = failing_trial.expectations if failing_trial and result is Result.FAILED else []
+        known_bug = "" if any(e.result is Result.FAILED for e in missed) else self._known_bug
         self._recorder.record_expectation(
-            self._location, self._statement_text, verdict, Concern.SERVICE
+            marked(self._location, known_bug), self._statement_text, verdict, Concern.SERVICE
         )
         results = self._recorder.summary.expectations[-1]
         results.text = results.text.removesuffix("{").rstrip()
@@ -187,6 +191,12 @@ def _ordered(found: Any, statement_text: str) -> Sequence[float]:
     if invalid := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
         raise StepFailed(f"{statement_text}: {invalid[0]!r} is not a number")
     return sorted(set(values))
+
+
+def _as_limit(found: ExpectationSummary) -> ExpectationSummary:
+    """A missed limit steers the search, even if it is marked as a known bug."""
+    is_known = found.result is Result.XFAILED
+    return found.model_copy(update={"result": Result.FAILED}) if is_known else found
 
 
 def _result(

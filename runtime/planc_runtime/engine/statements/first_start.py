@@ -48,7 +48,7 @@ class _FirstStatement:
 
     action: Action | None = None
 
-    def always(self, condition: Any) -> None:
+    def always(self, condition: Any, *, xfail: str = "") -> None:
         """An invariant is no step, so the next statement is the first."""
 
     never = always

@@ -46,7 +46,7 @@ from planc_runtime.plan.entities import (
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
 from planc_runtime.plan.lifecycle_settings import Dependency
-from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
@@ -132,9 +132,14 @@ class Interpreter:
     # --- blocks --------------------------------------------------------------------------------
 
     def run(
-        self, *workloads: Workload | Suite, seconds: Any = None, rate: Any = None, until: Any = None
+        self,
+        *workloads: Workload | Suite,
+        seconds: Any = None,
+        rate: Any = None,
+        until: Any = None,
+        xfail: str = "",
     ) -> AbstractAsyncContextManager[Block]:
-        return self._blocks.block(workloads, seconds, rate, until, caller_location())
+        return self._blocks.block(workloads, seconds, rate, until, marked(caller_location(), xfail))
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Block]:
         return self._blocks.block((), seconds, None)
@@ -298,17 +303,17 @@ class Interpreter:
 
     # --- expectations --------------------------------------------------------------------------
 
-    async def eventually(self, condition: Any, within: Any) -> None:
-        await self._steps.eventually(caller_location(), condition, within)
+    async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
+        await self._steps.eventually(marked(caller_location(), xfail), condition, within)
 
-    async def stays(self, condition: Any, seconds: Any) -> None:
-        await self._steps.stays(caller_location(), condition, seconds)
+    async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
+        await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
-    def always(self, condition: Any) -> None:
-        self._watch(self._conditions.monitor(condition, True, caller_location()))
+    def always(self, condition: Any, *, xfail: str = "") -> None:
+        self._watch(self._conditions.monitor(condition, True, marked(caller_location(), xfail)))
 
-    def never(self, condition: Any) -> None:
-        self._watch(self._conditions.monitor(condition, False, caller_location()))
+    def never(self, condition: Any, *, xfail: str = "") -> None:
+        self._watch(self._conditions.monitor(condition, False, marked(caller_location(), xfail)))
 
     async def abort_when(self, condition: Any) -> None:
         location = caller_location()
@@ -317,11 +322,13 @@ class Interpreter:
         self._recorder.emit_step(location, f"abort when {describe(condition)}")
         await self._aborts.watch(condition, location)
 
-    async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        await self._steps.expect(caller_location(), expectation, window)
+    async def expect(
+        self, expectation: Any, window: Window | None = None, *, xfail: str = ""
+    ) -> None:
+        await self._steps.expect(marked(caller_location(), xfail), expectation, window)
 
-    async def explore(self, machine: StateMachine, steps: Any) -> None:
-        location = caller_location()
+    async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
+        location = marked(caller_location(), xfail)
         count = int(check_limit(limits.REPEATS, number(steps, self._context.scope())))
         with self._controls.exploration(location):
             found = await self._explorer.explore(machine, count)
@@ -330,9 +337,15 @@ class Interpreter:
         )
 
     async def play(
-        self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
+        self,
+        schedule: Schedule,
+        client: Client,
+        at: Any = None,
+        showing: Any = None,
+        *,
+        xfail: str = "",
     ) -> None:
-        location = caller_location()
+        location = marked(caller_location(), xfail)
         text = f"play {schedule.name} over {client.name}"
         self._recorder.emit_step(location, text)
         verdict = await self._executor.play(schedule, client, at, showing)

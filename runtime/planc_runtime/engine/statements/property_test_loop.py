@@ -210,6 +210,7 @@ class Trial:
         expectations = self._recorder.summary.expectations
         message = expectations[self._first :]
         del expectations[self._first :]
+        self._keep_known_bugs(message)
         if error is not None and not isinstance(error, StepFailed | Inconclusive):
             self._trials.abort(self._value)
             return False
@@ -220,6 +221,18 @@ class Trial:
         )
         self._trials.note(self._value, self._failure(message, error), inconclusive)
         return True
+
+    def _keep_known_bugs(self, results: list[ExpectationSummary]) -> None:
+        """Store one of each result of a marked check, because the loop's own result omits them."""
+        stored = self._recorder.summary.expectations
+        for each in results:
+            if each.known_bug and each.result in (Result.PASSED, Result.XFAILED):
+                key = each.line, each.known_bug, each.result
+                if all((e.line, e.known_bug, e.result) != key for e in stored):
+                    each.measured = (
+                        f"with {self._trials.name} = {show(self._value)} {each.measured}"
+                    )
+                    stored.append(each)
 
     def _failure(
         self, message: list[ExpectationSummary], error: BaseException | None

@@ -32,7 +32,7 @@ from planc_runtime.faults.interfaces import Upgrades
 from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action, Fault
 from planc_runtime.plan.entities import Suite, Workload
-from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
@@ -56,11 +56,11 @@ class Block:
     def do(self, *actions: Action) -> None:
         self.planned.append((0.0, actions))
 
-    def always(self, condition: Any) -> None:
-        self.conditions.append((condition, True, caller_location()))
+    def always(self, condition: Any, *, xfail: str = "") -> None:
+        self.conditions.append((condition, True, marked(caller_location(), xfail)))
 
-    def never(self, condition: Any) -> None:
-        self.conditions.append((condition, False, caller_location()))
+    def never(self, condition: Any, *, xfail: str = "") -> None:
+        self.conditions.append((condition, False, marked(caller_location(), xfail)))
 
 
 class BlockTasks:
@@ -170,6 +170,8 @@ class BlockRunner:
         workloads, suites = [each for each in loads if isinstance(each, Workload)], []
         for each in dict.fromkeys(each for each in loads if isinstance(each, Suite)):
             runner = self.suites[each] = self.suites.get(each) or await self._open_suite(each)
+            if isinstance(runner.location, MarkedLocation):
+                runner.has_failed = False  # A known bug must not turn off the checks of this run.
             runner.location = location
             await runner.prepare(is_load=length is not None, has_statements=bool(collected.planned))
             suites.append(runner)

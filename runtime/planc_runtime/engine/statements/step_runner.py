@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -32,8 +32,9 @@ from planc_runtime.engine.verdicts.expectation_kinds import (
     limits_errors,
 )
 from planc_runtime.engine.verdicts.load_errors import has_only_race_errors
+from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
@@ -180,7 +181,7 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         with self._controls.check(location, condition):
-            verdict = await self._conditions.eventually(condition, seconds)
+            verdict = await self._checked(location, self._conditions.eventually(condition, seconds))
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
         if verdict.result is Result.FAILED:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
@@ -193,7 +194,8 @@ class StepRunner:
             f"stays for {length:g}s {describe(condition)}",
         )
         with self._controls.check(location, condition):
-            record(await self._conditions.stays(condition, length, cut=record))
+            check = self._conditions.stays(condition, length, cut=record)
+            record(await self._checked(location, check))
 
     async def expect(
         self,
@@ -220,7 +222,8 @@ class StepRunner:
         statement_text = statement_text if window is None else f"{statement_text} {window}"
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
         with self._controls.check(location, expectation, window):
-            verdict = await self._evaluator.evaluate_expectation(expectation, window)
+            check = self._evaluator.evaluate_expectation(expectation, window)
+            verdict = await self._checked(location, check)
             self._recorder.record_expectation(
                 location, statement_text, verdict, concern_of(expectation)
             )
@@ -237,6 +240,16 @@ class StepRunner:
         ]
         if not compares_data(expectation, calls):
             self.thresholds.append(self._recorder.summary.expectations[-1])
+
+    async def _checked(self, location: SourceLocation | None, check: Awaitable[Verdict]) -> Verdict:
+        """A failed `assert` in a check's Python ends the scenario, unless it is a known bug."""
+        try:
+            return await check
+        except UserCodeFailed as error:
+            error.is_check = not error.exception
+            if error.is_check and self._recorder.known_bug_at(location):
+                return Verdict(Result.FAILED, error.message)
+            raise
 
     async def _check_race_errors(
         self, location: SourceLocation | None, expectation: Any, window: Window | None

@@ -16,6 +16,7 @@ from planc_runtime.errors import (
     Inconclusive,
     NotInstalled,
     NotSupported,
+    OutOfTime,
     OverBudget,
     Overloaded,
     PlancError,
@@ -29,7 +30,7 @@ from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after
+from planc_runtime.plan.sourcemap import PlanLine, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     ExpectationSummary,
@@ -39,7 +40,7 @@ from planc_runtime.results.summary import (
     StatementSummary,
 )
 from planc_runtime.results.verdict_rule import Ending, set_verdict
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _KINDS = {
     Aborted: ResultKind.ABORTED,
@@ -108,6 +109,7 @@ def _record(
     declaration: ScenarioDeclaration,
 ) -> tuple[Ending, str]:
     """Add the result or the reason that an error amounts to. Return the ending and its text."""
+    is_direct = location is not None and location.line not in module_map(location.file).blocks
     # A block executes when the body leaves it, so the error's own location is more precise.
     if isinstance(error, PlancError) and isinstance(error.location, SourceLocation):
         location = error.location
@@ -124,6 +126,8 @@ def _record(
         case Inconclusive() | StepFailed() | Missing():
             line = where or locate_scenario(declaration)
             step = _ended_step(error, line)
+            if _is_check(error, summary, line, is_direct=is_direct):
+                step.data[IS_CHECK] = True
             summary.expectations.append(step)
             ending = Ending.FAILED_STEP if step.result is Result.FAILED else Ending.INCOMPLETE
             return ending, f"{line}: {error.message}"
@@ -138,6 +142,19 @@ def _record(
         case _:
             cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
             return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__})"
+
+
+def _is_check(
+    error: PlancError, summary: ScenarioSummary, line: PlanLine, *, is_direct: bool
+) -> bool:
+    """Return whether a failed step sets up nothing: it is an `assert` or the last statement.
+
+    A step inside a block still precedes the checks at the end of that block.
+    """
+    if not isinstance(error, StepFailed) or isinstance(error, OutOfTime):
+        return False
+    is_last = is_direct and [each.line for each in summary.statements[-1:]] == [str(line)]
+    return error.is_check or is_last
 
 
 def _ended_step(error: PlancError, line: PlanLine) -> ExpectationSummary:

@@ -17,11 +17,11 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
-from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
-_SEVERITY = (Result.PASSED, Result.INCONCLUSIVE, Result.FAILED).index
+_SEVERITY = (Result.PASSED, Result.INCONCLUSIVE, Result.XFAILED, Result.FAILED).index
 _OF_HISTORY = ("operations", "evidence")
 """The entries of a result's data that point into the history of its own run."""
 
@@ -49,23 +49,34 @@ def join(stress: FinishedRun, declared: FinishedRun) -> ScenarioSummary:
     )
     doubts_pass = (
         stress.binding_verdict(overloaded=overloaded) is ScenarioVerdict.INCONCLUSIVE
-        and declared.summary.verdict is ScenarioVerdict.PASSED
+        and declared.summary.verdict in AS_EXPECTED
     )
     if fails_alone or doubts_pass:
         summary = _with_other(stress.summary, binding, declared.summary, own)
         is_whole = len(binding) == len(stress.summary.expectations)
+        is_whole = is_whole and not _gains_known_bug(summary)
         return summary if is_whole else _judged_again(summary, summary.expectations)
     summary = _with_other(declared.summary, own, stress.summary, binding)
+    if _gains_known_bug(summary):
+        summary = _judged_again(summary, summary.expectations)
     _mention_stress_run(summary, stress, declared.notes, overloaded=overloaded)
     return summary
+
+
+def _gains_known_bug(joint: ScenarioSummary) -> bool:
+    """Return whether a known bug that only the other run has shown may change the verdict."""
+    is_open = joint.verdict in (*AS_EXPECTED, ScenarioVerdict.INCONCLUSIVE)
+    return is_open and any(
+        each.result is Result.XFAILED and each.run for each in joint.expectations
+    )
 
 
 def _mention_stress_run(
     summary: ScenarioSummary, stress: FinishedRun, declared: RunNotes, *, overloaded: bool
 ) -> None:
     """Add what the stress run has seen to a joint summary that the declared run has decided."""
-    has_passed = summary.verdict is ScenarioVerdict.PASSED
-    if stress.summary.verdict is ScenarioVerdict.PASSED:
+    has_passed = summary.verdict in AS_EXPECTED
+    if stress.summary.verdict in AS_EXPECTED:
         # Its counts and remarks say which races a pass has been exposed to.
         counted = {each.condition for each in stress.summary.reach}
         summary.reach = stress.summary.reach + [

@@ -96,6 +96,8 @@ class ScenarioOutcome:
         because = summary.because if is_explained else explain_results(summary)
         notes.ending = ending
         set_verdict(summary, ending, because)
+        if summary.verdict is ScenarioVerdict.XFAILED:
+            failed = [e for e in summary.expectations if e.result is Result.XFAILED]
         self._explain(failed, step_failed=step_failed)
 
     def _ending_of_backend(self) -> tuple[Ending, str] | None:
@@ -129,7 +131,7 @@ class ScenarioOutcome:
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.because += f"\n{node.display_name} was not ready: {node.failed_probe}"
-        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+        if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
             self._mention_logs(failed)
 
     def _mention_logs(self, failed: list[ExpectationSummary]) -> None:

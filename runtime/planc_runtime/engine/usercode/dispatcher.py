@@ -143,7 +143,8 @@ class UserCode:
         try:
             return await worker.ask("call", HOST.get(), *request_args, doing=f"python {reference}")
         except NoResponse as cancelled:
-            raise UserCodeFailed(f"python {reference}: {cancelled}", reference) from None
+            message = f"python {reference}: {cancelled}"
+            raise UserCodeFailed(message, reference, "CancelledError") from None
 
     async def check_history(
         self, prop: str, history: History, reference: str, folders: Sequence[Path]

@@ -1,0 +1,82 @@
+"""The rules for known bugs that need a whole summary: what `xfail` on a scenario excuses, and
+which marks have shown their bug.
+
+A mark on one check needs no rule here, because its failure is stored as a result of its own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
+
+_STEPS = frozenset({ResultKind.STEP, ResultKind.USER_CODE})
+_NEVER_CHECKED = _STEPS | {
+    ResultKind.ABORTED,
+    ResultKind.SUITE_UNDECIDED,
+    ResultKind.SUITE_UNUSABLE,
+    ResultKind.UNKNOWN,
+}
+"""The inconclusive results of a check that did not run, unlike one that a bug has starved."""
+_AFTER_A_BUG = frozenset(
+    {
+        ResultKind.FAULT_UNSUPPORTED,
+        ResultKind.FAULT_WITHOUT_EFFECT,
+        ResultKind.FAULT_WITHOUT_LOAD,
+        ResultKind.NODE_NOT_ASKED,
+        ResultKind.OVERLOAD,
+        ResultKind.SESSION_LOST,
+    }
+)
+"""The reasons that only weaken a pass. Any other says that a part of the scenario did not run."""
+
+
+def reasons_of(results: Iterable[ExpectationSummary]) -> str:
+    """Return the reasons of the marks on some results, in one line."""
+    return "; ".join(dict.fromkeys(each.known_bug for each in results if each.known_bug))
+
+
+def shown_bugs(summary: ScenarioSummary) -> dict[str, bool]:
+    """Describe each mark whose check was evaluated, and say whether that check ever failed."""
+    shown: dict[str, bool] = {}
+    for each in summary.expectations:
+        if each.known_bug:
+            mark = f"{each.line}: `{each.text}`: {each.known_bug}"
+            shown[mark] = shown.get(mark, False) or each.result is Result.XFAILED
+    return shown
+
+
+def missed_checks(summary: ScenarioSummary, *, has_expectations: bool) -> str:
+    """Return what kept a failed run from reaching its checks, or "" if it has reached them."""
+    failed = [each for each in summary.expectations if each.result is Result.FAILED]
+    # A plan without expectations, such as the finding of a crash, has only planc's own checks.
+    has_own_violation = not has_expectations and any(
+        each.kind is ResultKind.RUNAWAY or (summary.faults and each.kind not in _STEPS)
+        for each in failed
+    )
+    if has_own_violation:
+        return ""
+    for each in summary.expectations:
+        is_ending = each.kind in _STEPS or each.kind is ResultKind.RUNAWAY
+        if each.result is Result.FAILED and is_ending and not each.data.get(IS_CHECK):
+            return f"it ended at {each.line}"
+        is_unchecked = each.kind in _NEVER_CHECKED or each.concern is Concern.STEP
+        if each.result is Result.INCONCLUSIVE and is_unchecked:
+            return f"{each.line}: {each.measured}"
+    return next((str(each) for each in summary.reasons if each.kind not in _AFTER_A_BUG), "")
+
+
+def narrowing_advice(summary: ScenarioSummary) -> str:
+    """Return how a mark on the whole scenario could excuse less, or "" if it cannot."""
+    stated = [e for e in summary.expectations if e.line != summary.line and e.kind not in _STEPS]
+    failed = [each for each in summary.expectations if each.result is Result.FAILED]
+    if stated and (own := next((each for each in failed if each.line == summary.line), None)):
+        return (
+            f"`xfail` on the scenario has excused planc's own check `{own.text}`; if that is not "
+            "the known bug, move the mark to the end of the expectation that shows it"
+        )
+    if lines := dict.fromkeys(each.line for each in stated if each.result is Result.FAILED):
+        return f"to excuse no other failure, move `xfail` to the check at {', '.join(lines)}"
+    return ""
