@@ -28,6 +28,17 @@ workload traffic on registers {
   mix     read 60%, write 40%
   keys    5 uniform
 }
+client flowing over http on port http {
+  read(k) GET "/values/{k}" returns json.value
+  look() flow {
+    let found = call read("nothing")
+    expect found == 1 xfail "BUG-1"
+  }
+}
+workload flows on registers {
+  client flowing
+  rate   10/s
+}
 fault probe() {
   expect not n1.running xfail "BUG-1"
 }
@@ -64,6 +75,9 @@ CHECKS = {
     'expect python "checks:is_broken"() BUG': "failed",
     LOAD + "expect history is not linearizable BUG; expect error rate < 1%": "xfailed",
     LOAD + "expect throughput > 900/s BUG; expect history is linearizable": "xfailed",
+    LOAD + 'expect python "checks:is_later"("a") BUG; expect error rate < 1%': "xfailed",
+    LOAD + 'expect python "checks:is_later"("b"); expect throughput > 900/s BUG': "failed",
+    "run flows for 1s": "xfailed",
     LOAD + "expect one == 2 BUG; expect throughput > 900/s": "failed",
     'for v in 9 values like "integer" { expect one == 2 BUG; expect one == 1 }': "xfailed",
     'for v in 9 values like "integer" { expect one == 2 BUG; expect one == 3 }': "failed",
@@ -94,6 +108,10 @@ SCENARIOS = {
 CODE = """
 def fails():
     assert 1 == 2
+seen = []
+def is_later(name):
+    seen.append(name)
+    return seen.count(name) > 1
 def is_broken():
     return undefined_name
 """
@@ -162,11 +180,10 @@ def test_plain_pytest_agrees(starter: Path, planc: Planc) -> None:
 
 
 def test_each_mark_needs_one_failing_seed(starter: Path, planc: Planc) -> None:
-    (starter / "plans/rare.py").write_text(
-        "runs = []\ndef is_later():\n    runs.append(1)\n    return len(runs) > 1\n"
-    )
     write(
-        starter, 'expect python "rare:is_later"() BUG', "expect one == 2 BUG; expect one == 1 BUG"
+        starter,
+        'expect python "checks:is_later"("c") BUG',
+        "expect one == 2 BUG; expect one == 1 BUG",
     )
 
     planc("run", "--repeat", "2")

@@ -449,7 +449,13 @@ class InvariantMonitor:
         )
 
     async def once(self) -> None:
-        sample = await self.sample()
+        try:
+            sample = await self.sample()
+        except UserCodeFailed as error:
+            # A failed `assert` ends the scenario, unless it is a known bug.
+            if error.exception or not self.recorder.known_bug_at(self.location):
+                raise
+            sample = Sample(not self.wanted, [error.message])
         self.roles.update(dict.fromkeys(sample.roles))
         if sample.holds is None:
             self.unknown = evidence(sample)
@@ -457,7 +463,7 @@ class InvariantMonitor:
         else:
             self.samples += 1
         self._keep_violation(sample)
-        if self.violation is not None:
+        if self.violation is not None and not self.recorder.known_bug_at(self.location):
             self.recorder.check_failed(self.location)
 
     def verdict(self, wanted: str = "") -> Verdict:
@@ -530,13 +536,7 @@ class CallMonitor(InvariantMonitor):
         is_inverted = not wanted and condition.wanted == "ok"
         if is_inverted:
             condition, wanted = replace(condition, wanted="fails"), True
-        try:
-            found = await self.conditions.sample_call(condition, self.context.now(), wanted)
-        except UserCodeFailed as error:
-            # A failed `assert` ends the scenario, unless it is a known bug.
-            if error.exception or not self.recorder.known_bug_at(self.location):
-                raise
-            return Sample(not self.wanted, [error.message])
+        found = await self.conditions.sample_call(condition, self.context.now(), wanted)
         if wanted and found.holds and found.doubt:
             return Sample(None, found.seen, [found.doubt])
         if found.holds is None:
