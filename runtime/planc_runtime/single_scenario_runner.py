@@ -43,6 +43,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         reports=request.reports,
         plant=request.plant,
         verdict_only=True,
+        ignore_xfail=True,
         run_id=request.run_id,
         allow_hosts=tuple(request.allow_hosts),
         progress=None if request.backend == "sim" else report_builds,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -189,6 +190,19 @@ def test_each_mark_needs_one_failing_seed(starter: Path, planc: Planc) -> None:
     planc("run", "--repeat", "2")
 
     assert verdicts(starter) == ["xfailed", "passed", "xfailed", "failed"]
+
+
+def test_a_hunt_saves_no_mark_and_recognizes_a_marked_finding(starter: Path, planc: Planc) -> None:
+    write(starter, "run traffic for 5s; expect history is linearizable BUG")
+    hunt = ("hunt", "plans/first.plan", "--plant", "stale_read", "--runs", "1", "--seed", "1")
+
+    assert planc(*hunt, "--first").status == 1
+    [finding] = (starter / "plans/found").iterdir()
+    assert "xfail" not in finding.read_text()
+
+    marked = re.sub(r"(?m)^  expect history.*", r'\g<0> xfail "BUG-9"', finding.read_text())
+    finding.write_text(marked)
+    assert "known bug: BUG-9" in planc(*hunt).out
 
 
 def test_the_formatter_keeps_the_mark_last(starter: Path, planc: Planc) -> None:

@@ -195,7 +195,7 @@ class Triage:
                 return
             if found := self._confirmer.recheck(failure.trial, plan, violation):
                 self._stats.known_findings[plan.path] = found.text
-                if reason := known_bug_in(tree):
+                if reason := known_bug_in(tree, found.check):
                     self._stats.known_bugs[plan.path] = reason
                 # The saved plan has only one check, so it cannot show which others fail with it.
                 others = frozenset(each.key for each in failure.result.violations)

@@ -23,7 +23,7 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, with_fields
 from planc_vocabulary import bundled_libraries
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -182,14 +182,14 @@ class FindingStore:
         return sorted({each.code for each in linted.found})
 
 
-def known_bug_in(finding: n.File) -> str:
-    """Return the reason of a finding's `xfail`, or an empty string."""
+def known_bug_in(finding: n.File, check: n.Node | None) -> str:
+    """Return the reason of the `xfail` on a finding or on its violated check, if there is one."""
     for node in walk(finding):
         match node:
-            case (
-                n.Setting(word="xfail", arguments=(n.Text() as reason,)) | n.KnownBug(reason=reason)
-            ):
+            case n.Setting(word="xfail", arguments=(n.Text() as reason,)):
                 return " ".join(_literal(reason).split())
+        if (mark := getattr(node, "xfail", None)) and with_fields(node, xfail=None) == check:
+            return " ".join(_literal(mark.reason).split())
     return ""
 
 

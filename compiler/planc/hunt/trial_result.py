@@ -19,7 +19,7 @@ from planc.runner.violation_classification import SAFETY
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, with_fields
 from planc_runtime.results.events import Event, StatusEvent, read_events
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.progress_messages import ScenarioResult
@@ -242,7 +242,15 @@ def _statements(plan: PlanFile) -> dict[str, n.Node]:
     tree, _ = parse(from_text(plan.text, plan.path))
     file = PurePosixPath(plan.path).name
     nodes = (each for each in walk(tree) if isinstance(each, (*CHECKS, n.WaitUntil, n.Run)))
-    return {f"{file}:{node.span.line}": node for node in nodes}
+    return {f"{file}:{node.span.line}": _unmarked(node) for node in nodes}
+
+
+def _unmarked(node: n.Node) -> n.Node:
+    """A saved finding must still be recognized after its check was marked as a known bug."""
+    mark: n.KnownBug | None = getattr(node, "xfail", None)
+    if mark is None:
+        return node
+    return with_fields(node, span=node.span._replace(end=mark.span.start), xfail=None)
 
 
 def _violations(
@@ -259,7 +267,7 @@ def _violations(
         # The runtime reports an exception in the plan's Python as a failed step.
         if is_step and each.kind is not ResultKind.USER_CODE:
             continue
-        text = _without_mark(check, plan) if check else each.text
+        text = plan.text[check.span.start : check.span.end] if check else each.text
         measured = each.measured.partition("\n")[0]
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
@@ -278,12 +286,6 @@ def _violations(
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
-
-
-def _without_mark(check: n.Node, plan: PlanFile) -> str:
-    """Quote a check, so that a finding is still recognized after it was marked as a known bug."""
-    mark: n.KnownBug | None = getattr(check, "xfail", None)
-    return plan.text[check.span.start : mark.span.start if mark else check.span.end]
 
 
 def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:

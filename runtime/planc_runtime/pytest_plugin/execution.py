@@ -107,8 +107,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     if declaration is None:
         return None
     from planc_runtime.engine.summary.failure_message import ScenarioFailed
-    from planc_runtime.results.known_bugs import reasons_of
-    from planc_runtime.results.summary import ScenarioVerdict
+    from planc_runtime.results.summary import ScenarioVerdict, known_bugs_of
 
     if request_of(pyfuncitem.config).skip_known_bugs:
         if mark := pyfuncitem.stash.get(xfailed_key, None):
@@ -119,7 +118,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     if summary.verdict is ScenarioVerdict.SKIPPED:
         pytest.skip(summary.because)
     if summary.verdict is ScenarioVerdict.XFAILED:
-        pytest.xfail(reasons_of(summary.expectations))
+        pytest.xfail(known_bugs_of(summary.expectations))
     if summary.verdict is not ScenarioVerdict.PASSED:
         raise ScenarioFailed(summary)
     return True
@@ -319,12 +318,13 @@ def _missed_checks(
     item: pytest.Item, report: pytest.TestReport, failure: ScenarioSummary | None
 ) -> str:
     """Return why a failure that pytest has excused counts all the same, or an empty string."""
-    from planc_runtime.results.known_bugs import missed_checks
     from planc_runtime.results.summary import ScenarioVerdict
     from planc_vocabulary.scenario_facts import Feature
 
     if not (failure and failure.verdict is ScenarioVerdict.FAILED and hasattr(report, "wasxfail")):
         return ""
+    from planc_runtime.results.known_bugs import missed_checks
+
     assert isinstance(item, pytest.Function)
     features = _imported_declaration(item).facts.features
     cause = missed_checks(failure, has_expectations=Feature.EXPECTATION in features)
@@ -334,13 +334,12 @@ def _missed_checks(
 def _shown_bugs(
     report: pytest.TestReport, summary: ScenarioSummary | None, *, is_strict: bool
 ) -> dict[str, bool] | None:
-    from planc_runtime.results.known_bugs import shown_bugs
     from planc_runtime.results.summary import ScenarioVerdict
 
     if summary is None or report.failed or summary.verdict is ScenarioVerdict.SKIPPED:
         return None
     whole = {WHOLE_SCENARIO: summary.verdict is ScenarioVerdict.FAILED} if is_strict else {}
-    return whole | shown_bugs(summary)
+    return whole | summary.shown_bugs
 
 
 def _reject_excused_error(

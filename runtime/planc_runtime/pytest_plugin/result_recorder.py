@@ -17,9 +17,8 @@ import pytest
 
 from planc_runtime.pytest_plugin.scenario_items import WHOLE_SCENARIO, CollectedTest, note_of
 from planc_runtime.results.file_names import make_portable
-from planc_runtime.results.known_bugs import narrowing_advice, reasons_of
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict, known_bugs_of
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -142,7 +141,7 @@ class ResultRecorder:
             make_portable(entry.folder)  # The engine died before it could.
         for report in entry.reports.values():
             _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
-        summary.known_bug = summary.known_bug or reasons_of(summary.expectations)
+        summary.known_bug = summary.known_bug or known_bugs_of(summary.expectations)
         self._store(entry, summary)
 
     def _summary(self, entry: _Entry) -> ScenarioSummary:
@@ -196,6 +195,8 @@ def _apply(
     elif note.unexcused:
         summary.because += f"\n{note.unexcused}"
     elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
+        from planc_runtime.results.known_bugs import narrowing_advice
+
         summary.remarks += filter(None, [narrowing_advice(summary)] if is_marked_in_plan else [])
         because = f"known bug: {note.known_bug}\n{summary.because}"
         set_verdict(summary, Ending.EXPECTED_FAILURE, because)

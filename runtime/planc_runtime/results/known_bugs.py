@@ -1,15 +1,12 @@
-"""The rules for known bugs that need a whole summary: what `xfail` on a scenario excuses, and
-which marks have shown their bug.
+"""The rules for what `xfail` on a whole scenario excuses.
 
 A mark on one check needs no rule here, because its failure is stored as a result of its own.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _STEPS = frozenset({ResultKind.STEP, ResultKind.USER_CODE})
@@ -31,21 +28,6 @@ _AFTER_A_BUG = frozenset(
     }
 )
 """The reasons that only weaken a pass. Any other says that a part of the scenario did not run."""
-
-
-def reasons_of(results: Iterable[ExpectationSummary]) -> str:
-    """Return the reasons of the marks on some results, in one line."""
-    return "; ".join(dict.fromkeys(each.known_bug for each in results if each.known_bug))
-
-
-def shown_bugs(summary: ScenarioSummary) -> dict[str, bool]:
-    """Describe each mark whose check was evaluated, and say whether that check ever failed."""
-    shown: dict[str, bool] = {}
-    for each in summary.expectations:
-        if each.known_bug:
-            mark = f"{each.line}: `{each.text}`: {each.known_bug}"
-            shown[mark] = shown.get(mark, False) or each.result is Result.XFAILED
-    return shown
 
 
 def missed_checks(summary: ScenarioSummary, *, has_expectations: bool) -> str:

@@ -8,6 +8,7 @@ is replaced. The pytest plug-in then adds what happened around the scenario.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Literal
@@ -72,6 +73,11 @@ class ExpectationSummary(Record):
     """The run that gave this result, if it is not that of the summary."""
     known_bug: str = ""
     """The reason of the statement's `xfail`, whatever the result is."""
+
+
+def known_bugs_of(results: Iterable[ExpectationSummary]) -> str:
+    """Return the reasons of the marks on some results, in one line."""
+    return "; ".join(dict.fromkeys(each.known_bug for each in results if each.known_bug))
 
 
 class Reason(Record):
@@ -304,6 +310,16 @@ class ScenarioSummary(Record):
             *(text + run for text in shortfalls(self.faults)),
             *spared_code(self.faults),
         ]
+
+    @property
+    def shown_bugs(self) -> dict[str, bool]:
+        """Each mark whose check was evaluated, and whether that check ever failed."""
+        shown: dict[str, bool] = {}
+        for each in self.expectations:
+            if each.known_bug:
+                mark = f"{each.line}: `{each.text}`: {each.known_bug}"
+                shown[mark] = shown.get(mark, False) or each.result is Result.XFAILED
+        return shown
 
     @property
     def fails_any_run(self) -> bool:

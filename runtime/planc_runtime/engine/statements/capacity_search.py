@@ -27,8 +27,7 @@ from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, marked
-from planc_runtime.results.known_bugs import reasons_of
-from planc_runtime.results.summary import ExpectationSummary, Reason
+from planc_runtime.results.summary import ExpectationSummary, Reason, known_bugs_of
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -128,7 +127,7 @@ class LargestSearch(AsyncIterator[Expr]):
             )
         expectations += (*violations, *known)
         limits = [each for each in results if all(each is not e for e in known)]
-        self._known_bug = reasons_of(limits) or self._known_bug
+        self._known_bug = known_bugs_of(limits) or self._known_bug
         result, because, kind = _result([*map(_as_limit, limits)] or known, lag_reason)
         if result is Result.FAILED and self._backlog:
             result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"

@@ -8,10 +8,10 @@ from planc_runtime.errors import (
     NotSupported,
 )
 from planc_runtime.history.verdict import Result
-from planc_runtime.results.known_bugs import reasons_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     ScenarioSummary,
+    known_bugs_of,
 )
 
 
@@ -23,7 +23,7 @@ def explain_results(summary: ScenarioSummary) -> str:
     if not summary.reasons:
         known = [each for each in summary.expectations if each.result is Result.XFAILED]
         if known and not unknown:
-            return f"known bug: {reasons_of(known)}\n{first_of(known)}"
+            return f"known bug: {known_bugs_of(known)}\n{first_of(known)}"
         return first_of(unknown) if unknown else ""
     # A suspected violation comes first, because advice about a busy host would hide it.
     suspected = [f"{each.line}: {each.measured}" for each in unknown if each.data.get("suspected")]
