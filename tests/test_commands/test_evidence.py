@@ -198,3 +198,11 @@ def test_in_containers(project, words, verdict, text):
     site.write_text(site.read_text().replace("  ports ", f'  image "{python_image()}"\n  ports '))
     body = "run tests { at 300ms pause cache }"
     judge(project, verdict, text, f"{BROWSE} {words}", body, on="docker")
+
+
+@pytest.mark.usefixtures("_namespaces")
+def test_a_hunt_ends_at_its_first_incident_if_the_command_cannot_fail(project, capsys):
+    (project / "plans/p.plan").write_text(plan(f"{BROWSE} careless /", "run tests"))
+    assert main(["hunt", "plans/p.plan", "--for", "2min", "-n", "1"]) == 3
+    output = " ".join(capsys.readouterr().out.split())
+    assert (BLIND in output, "1 schedule," in output, "0.0 s" in output) == (True, True, False)

@@ -19,7 +19,7 @@ def read(*texts, has_succeeded=False):
 
 
 def real(name, **options):
-    return read((Path(__file__).parent / f"reports/{name}.xml").read_text("utf-8"), **options)
+    return read((Path(__file__).parent / f"real_reports/{name}.xml").read_text("utf-8"), **options)
 
 
 def case(content="", attributes='name="t"'):

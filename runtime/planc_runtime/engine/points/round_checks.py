@@ -18,6 +18,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 _ONE_ATTEMPT = 0.3
 """Seconds within which a condition is considered to have held at once."""
+_UNDECIDED = (ResultKind.OVERLOAD, ResultKind.SUITE_UNDECIDED, ResultKind.SUITE_UNUSABLE)
 
 
 class RoundChecks(QuickChecks):
@@ -39,7 +40,7 @@ class RoundChecks(QuickChecks):
         results = self._recorder.summary.expectations
         if any(each.result is Result.FAILED for each in results):
             return
-        if any(each.kind in (ResultKind.OVERLOAD, ResultKind.SUITE_UNDECIDED) for each in results):
+        if any(each.kind in _UNDECIDED for each in results):
             raise Inconclusive("it is unknown whether the cluster has recovered")
         self._recorder.emit(
             "round", checks=len(results), recovery=self._recovery.seconds_taken(self._waited_until)

@@ -60,6 +60,7 @@ class Recovery:
         await self.commands.check()
         only_proven = only_proven or not self._may_precede_requests
         await self.extension.check(Demand(only_proven, judges_ending=True, ignored=ignored))
+        await self.commands.verify_passes()
 
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until everything worked and the checks held."""

@@ -63,7 +63,7 @@ class CommandRecovery:
                 await self._check(suite)
 
     async def verify_passes(self) -> None:
-        """Withdraw the passes of commands that cannot fail. Nothing may be judged after this."""
+        """Withdraw the passes of commands that cannot fail."""
         if self._suites:
             from planc_runtime.engine.suites.verification import verify_passes
 

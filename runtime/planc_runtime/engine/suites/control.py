@@ -8,10 +8,11 @@ comes last, because the command may also change other clusters.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.execution import Execution
 from planc_runtime.engine.suites.stub import Breakage
@@ -28,7 +29,7 @@ class BlindPass:
     circumstance: str
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Control:
     command: SuiteCommand
     overload: OverloadMonitor
@@ -36,18 +37,23 @@ class Control:
     """All of the scenario."""
     passes: Callable[[Execution], bool]
     """Whether an execution's status and tests would have been accepted."""
-    remarks: list[str]
+    recorder: Recorder
+    _tried: set[Breakage] = field(default_factory=set)
+    _proof: BlindPass | None = None
 
     async def blind_pass(self) -> BlindPass | None:
         """Return the proof that the command cannot fail, if there is one. Raises CannotStub."""
-        if observed := self._observed():
-            return observed
-        for breakage in self._untried():
-            execution, breakage = await self.against(breakage)
+        self._proof = self._observed() or self._proof or await self._provoked()
+        return self._proof
+
+    async def _provoked(self) -> BlindPass | None:
+        for wanted in (each for each in self._needed() if each not in self._tried):
+            self._tried.add(wanted)
+            execution, breakage = await self.against(wanted)
             if self.passes(execution):
                 return BlindPass(execution, f"against a stub that {breakage.value}")
             if execution.status is None:
-                self.remarks.append(
+                self.recorder.summary.remarks.append(
                     f"{self.command.suite.name} was still running after "
                     f"{execution.end - execution.start:.0f} s against a stub that "
                     f"{breakage.value}, so planc assumes that it retries and would fail"
@@ -84,13 +90,13 @@ class Control:
                 return BlindPass(each, f"while {cluster} answered none of its requests")
         return None
 
-    def _untried(self) -> list[Breakage]:
+    def _needed(self) -> list[Breakage]:
         passed = [each.traffic for each in self._passed]
         # An earlier failure may have come from a refusal, while the command overlooks statuses.
         knows_statuses = all(each.is_exact and not each.server_errors for each in passed)
         knows_statuses &= not any(node.tls for node in self.command.own_nodes)
         has_failed = any(e.traffic.exchanges and not self.passes(e) for e in self.executions)
-        untried = [] if has_failed and knows_statuses else [Breakage.ERRORS]
+        needed = [] if has_failed and knows_statuses else [Breakage.ERRORS]
         if any(each.is_answered and each.ends_unanswered for each in passed):
-            untried.append(Breakage.REFUSALS)
-        return untried
+            needed.append(Breakage.REFUSALS)
+        return needed

@@ -1,4 +1,4 @@
-"""The passes that a test command has got in a scenario, which its end may still withdraw."""
+"""The passes that a test command has got in a scenario, until they are verified."""
 
 from __future__ import annotations
 

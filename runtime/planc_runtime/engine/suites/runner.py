@@ -21,6 +21,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.suites import fault_meeting
 from planc_runtime.engine.suites.baseline import Baseline
 from planc_runtime.engine.suites.command import SuiteCommand
+from planc_runtime.engine.suites.control import Control
 from planc_runtime.engine.suites.execution import COMMAND, Execution, listed
 from planc_runtime.engine.suites.passes import Passes, Site
 from planc_runtime.engine.suites.traffic import Traffic
@@ -62,6 +63,12 @@ class SuiteRunner:
     """A fault of the running block may take effect before it is on record."""
     was_interrupted: bool = False
     has_failed: bool = False
+    control: Control = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.control = Control(
+            self.command, self.overload, self.history, self.would_pass, self.recorder
+        )
 
     @property
     def name(self) -> str:

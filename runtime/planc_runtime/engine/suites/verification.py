@@ -1,4 +1,4 @@
-"""Withdrawal of the passes of test commands that could not have failed, at a scenario's end."""
+"""Withdrawal of the passes of test commands that could not have failed."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.suites.control import BlindPass, Control
+from planc_runtime.engine.suites.control import BlindPass
 from planc_runtime.engine.suites.passes import Site
 from planc_runtime.engine.suites.runner import SuiteRunner
 from planc_runtime.engine.suites.stub import Breakage, CannotStub
@@ -20,6 +20,7 @@ _ADVICE = (
 
 
 async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) -> None:
+    """Verify the passes since the last call, at the end of a scenario or of a hunt's round."""
     blind: dict[SuiteRunner, BlindPass] = {}
     for runner in (each for each in runners if each.passes.entries):
         try:
@@ -27,7 +28,7 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
                 await _apply_defect(runner)
             elif runner.controls.is_enabled or recorder.has_failed:
                 continue
-            elif found := await _control(runner).blind_pass():
+            elif found := await runner.control.blind_pass():
                 blind[runner] = found
         except CannotStub as obstacle:
             recorder.summary.remarks.append(
@@ -36,14 +37,17 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
             )
     results = recorder.summary.expectations
     withdrawn = {runner: runner.passes.withdraw(results) for runner in blind}
+    for runner in runners:
+        runner.passes.entries.clear()
     undecided = [each for each in blind if not _is_only_load(each, withdrawn[each])]
     for runner, found in blind.items():
         reason = f"it also passed {found.circumstance}"
         if runner not in undecided:
-            recorder.summary.remarks.append(
+            remark = (
                 f"{runner.name} cannot fail, so it counts only as load for the other checks, and "
                 f"its recovery was not checked: {reason}"
             )
+            recorder.summary.remarks += {remark} - {*recorder.summary.remarks}
             continue
         measured = f"the command cannot fail: {reason}; {_ADVICE}"
         verdict = found.execution.verdict(Result.INCONCLUSIVE, measured)
@@ -51,11 +55,6 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
             verdict = replace(verdict, kind=ResultKind.SUITE_UNUSABLE)
         for site in withdrawn[runner]:
             runner.record(verdict, site)
-
-
-def _control(runner: SuiteRunner) -> Control:
-    remarks = runner.recorder.summary.remarks
-    return Control(runner.command, runner.overload, runner.history, runner.would_pass, remarks)
 
 
 def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
@@ -68,7 +67,7 @@ def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
 
 async def _apply_defect(runner: SuiteRunner) -> None:
     """Let the execution against the stub decide, for `--control error-responses`."""
-    execution, _ = await _control(runner).against(Breakage.ERRORS)
+    execution, _ = await runner.control.against(Breakage.ERRORS)
     runner.controls.command_broken(runner.name, execution.start)
     verdict = runner.verdict_against_stub(execution)
     for site in runner.passes.withdraw(runner.recorder.summary.expectations):
