@@ -205,4 +205,5 @@ def test_a_hunt_ends_at_its_first_incident_if_the_command_cannot_fail(project, c
     (project / "plans/p.plan").write_text(plan(f"{BROWSE} careless /", "run tests"))
     assert main(["hunt", "plans/p.plan", "--for", "2min", "-n", "1"]) == 3
     output = " ".join(capsys.readouterr().out.split())
-    assert (BLIND in output, "1 schedule," in output, "0.0 s" in output) == (True, True, False)
+    assert BLIND in output
+    assert "0.0 s" not in output

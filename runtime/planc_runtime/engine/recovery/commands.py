@@ -67,7 +67,8 @@ class CommandRecovery:
         if self._suites:
             from planc_runtime.engine.suites.verification import verify_passes
 
-            await verify_passes(self._suites, self.recorder)
+            has_clients = bool(self.exemptions.phases.workloads)
+            await verify_passes(self._suites, self.recorder, has_clients=has_clients)
 
     def _healing(self, suite: SuiteRunner) -> Healing:
         return self.exemptions.healings.of(suite.cluster)

@@ -43,7 +43,7 @@ class Control:
 
     async def blind_pass(self) -> BlindPass | None:
         """Return the proof that the command cannot fail, if there is one. Raises CannotStub."""
-        self._proof = self._observed() or self._proof or await self._provoked()
+        self._proof = self._proof or self._observed() or await self._provoked()
         return self._proof
 
     async def _provoked(self) -> BlindPass | None:

@@ -19,7 +19,9 @@ _ADVICE = (
 )
 
 
-async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) -> None:
+async def verify_passes(
+    runners: Collection[SuiteRunner], recorder: Recorder, *, has_clients: bool
+) -> None:
     """Verify the passes since the last call, at the end of a scenario or of a hunt's round."""
     blind: dict[SuiteRunner, BlindPass] = {}
     for runner in (each for each in runners if each.passes.entries):
@@ -39,10 +41,12 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
     withdrawn = {runner: runner.passes.withdraw(results) for runner in blind}
     for runner in runners:
         runner.passes.entries.clear()
-    undecided = [each for each in blind if not _is_only_load(each, withdrawn[each])]
+    # A hunt adds checks of its own, but only requests can show that a service works again.
+    optional = [each for each in blind if has_clients or not each.is_hunted]
+    loads = [each for each in optional if _is_only_load(each, withdrawn[each])]
     for runner, found in blind.items():
         reason = f"it also passed {found.circumstance}"
-        if runner not in undecided:
+        if runner in loads:
             remark = (
                 f"{runner.name} cannot fail, so it counts only as load for the other checks, and "
                 f"its recovery was not checked: {reason}"
@@ -59,7 +63,8 @@ async def verify_passes(runners: Collection[SuiteRunner], recorder: Recorder) ->
 
 def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
     """Return whether a load generator has served other checks, and its cluster answers again."""
-    if runner.history[-1].traffic.has_only_errors:
+    last = runner.history[-1].traffic
+    if last.statuses and last.statuses == last.server_errors:
         return False
     is_load = all(each.check.load_start is not None for each in sites)
     return is_load and bool(runner.passes.later_results(runner.recorder.summary.expectations))
