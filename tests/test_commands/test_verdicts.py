@@ -42,6 +42,7 @@ def run(project, command, body="run tests", settings="", **options):
         ("order broken flaky", HUNT, None, "passed", "without a fault: broken, flaky"),
         ("relapses", LOAD, None, "failed", "after the last fault, 1 test failed: relapses"),
         ("order broken", HUNT, "stuck", "failed", "1 test failed: order"),
+        ("order", HUNT.replace(" {", ' xfail "BUG-1" {'), "stuck", "xfailed", ""),
         ("order once", HUNT, None, "inconclusive", "cannot pass twice"),
         (
             "untidy",

@@ -122,10 +122,15 @@ class Recorder:
         """Record the verdict on an expectation."""
         self._record(location, self._config.line(location), text, verdict, concern)
 
-    def record_implicit(self, text: str, verdict: Verdict, concern: Concern) -> None:
-        """Record the verdict on a check that no statement asks for, at the scenario's line."""
+    def record_implicit(
+        self, text: str, verdict: Verdict, concern: Concern, cause: SourceLocation | None = None
+    ) -> None:
+        """Record the verdict on a check that no statement asks for, at the scenario's line.
+
+        A mark on the statement `cause` applies to it.
+        """
         line = replace(locate_scenario(self._config.declaration), text="")
-        self._record(None, line, text, verdict, concern)
+        self._record(cause if self.known_bug_at(cause) else None, line, text, verdict, concern)
 
     def known_bug_at(self, location: SourceLocation | None) -> str:
         """Return the reason of the mark that excuses a check, or an empty string."""

@@ -285,7 +285,7 @@ class SuiteRunner:
         # A hunt recognizes the same violation by its text, whichever load has shown it.
         text = f"{self.name} passes again"
         if self.is_hunted:
-            self.recorder.record_implicit(text, verdict, site.concern)
+            self.recorder.record_implicit(text, verdict, site.concern, site.location)
         else:
             with self.controls.check(site.location, site.check):
                 self.recorder.record_expectation(site.location, text, verdict, site.concern)
