@@ -47,7 +47,7 @@ class JobFolder:
     manifest: RunManifest
     job: Job
     sources: SourceSnapshot | None
-    """It is None for a job of release 0.7."""
+    """It is None for a job of an earlier release."""
 
 
 def read_jobs(paths: Sequence[Path], target: Path) -> list[JobFolder]:

@@ -133,7 +133,7 @@ class _Listing:
 
 
 def git_tree(root: Path) -> str:
-    """Return the tree of the commit, by which shards of release 0.7 are identified."""
+    """Return the tree of the commit, by which shards without a snapshot are identified."""
     return "".join(_git(root, "rev-parse", "--quiet", "--verify", "HEAD^{tree}") or ()).strip()
 
 
