@@ -17,6 +17,8 @@ pytestmark = pytest.mark.system
 BROWSE = "python3 -S browse.py"
 MISSED, BLIND = "did not meet", "the command cannot fail"
 RESTART = "run tests for 500ms { crash web1 for 300ms }"
+OUTAGE = "run tests { at 300ms crash cache for 2s }"
+GATE = f"sh -c '{BROWSE} retries / && {BROWSE}"
 needs_curl = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
 
 
@@ -61,6 +63,14 @@ def judge(project, verdict, text, *parts, **options):
         ("0.5 /", "restart web1", "failed", "status 1"),
         ("retries /", "crash web1 for 300ms", "passed", "assumes that it retries"),
         ("retries /", "crash web1\nat 300ms start web1", "passed", ""),
+        (
+            "retries / start /cached",
+            "at 300ms crash cache for 500ms",
+            "passed",
+            "after the first 1",
+        ),
+        ("polls", "at 300ms crash cache for 300ms", "passed", "with the status 503"),
+        ("erring / /error", "", "passed", "with the status 500"),
         ("unavailable /cached", "crash cache", "passed", "with the status 503"),
     ],
 )
@@ -77,6 +87,9 @@ def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
         (f"{BROWSE} careless /error", "run tests", "answered only with the status 500"),
         (f"{BROWSE} careless /", RESTART, "answered none of its requests"),
         (f"{BROWSE} lenient / start / /", "run tests { at 300ms crash web1 }", "refuses every"),
+        (f"{GATE} careless start /cached /cached'", OUTAGE, "with an error after the first 1"),
+        (f"{GATE} careless / /error /error /error'", "run tests", "after the first 2"),
+        (f"{GATE} careless start / /'", "run tests { at 300ms crash web1 }", "refuses every"),
         pytest.param("curl -s http://web1:8000", "run tests", "stub", marks=needs_curl),
         pytest.param("curl -s localhost:8000", "run tests", "stub", marks=needs_curl),
     ],

@@ -12,15 +12,16 @@ from pathlib import Path
 
 words = sys.argv[1:]
 connection = HTTPConnection(os.environ.get("HOST") or os.environ["PLANC_SITE_HOST"], 8000)
-wanted = {"unavailable": [503], "tolerant": [200, 503]}
-statuses = next((wanted[each] for each in words if each in wanted), [200])
+wanted = 503 if "unavailable" in words else 200
 
 
 def works(path):
     try:
         connection.request("GET", path)
         with connection.getresponse() as response:
-            return response.status in statuses or "careless" in words
+            if path == "/error" and "erring" in words:
+                return response.status == 500
+            return response.status == wanted or "careless" in words
     except OSError:
         connection.close()
         return "careless" in words or "lenient" in words
@@ -32,6 +33,12 @@ def has_reached(phase):
     return any("trouble" in each and each["phase"] == phase for each in events)
 
 
+if "polls" in words:
+    # It makes many requests until the fault has ended, and later only one.
+    while not has_reached("end"):
+        works("/cached")
+        time.sleep(0.01)
+    sys.exit(not works("/"))
 for word in words:
     while word in ("start", "end") and not has_reached(word):
         time.sleep(0.01)

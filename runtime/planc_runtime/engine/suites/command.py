@@ -23,7 +23,7 @@ from planc_runtime.engine.suites.localhost import forwarding, has_own_network
 from planc_runtime.engine.suites.observation import observing
 from planc_runtime.engine.suites.output import keep_output
 from planc_runtime.engine.suites.reports import Reports
-from planc_runtime.engine.suites.stub import Breakage, Stub
+from planc_runtime.engine.suites.stub import Stub
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import CanExec, HostCommand
@@ -57,9 +57,6 @@ class SuiteCommand:
     @property
     def own_nodes(self) -> Sequence[ClusterNode]:
         return self.topology.nodes_of(self.suite.on.name)
-
-    def stub(self, breakage: Breakage) -> Stub:
-        return Stub(self.own_nodes, breakage)
 
     async def execute(
         self,

@@ -15,10 +15,13 @@ from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.execution import Execution
-from planc_runtime.engine.suites.stub import Breakage
+from planc_runtime.engine.suites.stub import Breakage, Stub
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 
 _FACTOR, _MARGIN = 1.5, 3.0
 """A command that takes this much longer than before is retrying, so it has noticed the errors."""
+_PROVOKED = 2
+"""Without a fault, this many server errors may be what a test has asked for."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +41,7 @@ class Control:
     passes: Callable[[Execution], bool]
     """Whether an execution's status and tests would have been accepted."""
     recorder: Recorder
+    faults: ActiveFaults
     _tried: set[Breakage] = field(default_factory=set)
     _proof: BlindPass | None = None
 
@@ -49,30 +53,45 @@ class Control:
     async def _provoked(self) -> BlindPass | None:
         for wanted in (each for each in self._needed() if each not in self._tried):
             self._tried.add(wanted)
-            execution, breakage = await self.against(wanted)
+            execution, stub = await self.against(wanted, self._relayed(wanted))
             if self.passes(execution):
-                return BlindPass(execution, f"against a stub that {breakage.value}")
+                return BlindPass(execution, f"against {stub}")
             if execution.status is None:
                 self.recorder.summary.remarks.append(
                     f"{self.command.suite.name} was still running after "
-                    f"{execution.end - execution.start:.0f} s against a stub that "
-                    f"{breakage.value}, so planc assumes that it retries and would fail"
+                    f"{execution.end - execution.start:.0f} s against {stub}, "
+                    "so planc assumes that it retries and would fail"
                 )
         return None
 
-    async def against(self, breakage: Breakage) -> tuple[Execution, Breakage]:
-        """Execute the command against a stub, and return the breakage that has decided."""
+    async def against(self, breakage: Breakage, relayed: int) -> tuple[Execution, Stub]:
+        """Execute the command against a stub, and return the stub that has decided."""
         seconds = _FACTOR * max(each.end - each.start for each in self._passed) + _MARGIN
 
         def is_overdue(start: float) -> bool:
             return Patience(self.overload, start, seconds).is_over(self.command.context.now())
 
-        stub = self.command.stub(breakage)
+        stub = Stub(self.command.own_nodes, breakage, relayed)
         execution = await self.command.execute(is_overdue, stub)
-        if breakage is Breakage.ERRORS and self.passes(execution) and not stub.has_requests:
-            # A test that only connects cannot notice an answer.
-            return await self.against(Breakage.REFUSALS)
-        return execution, breakage
+        if self.passes(execution) and not stub.has_broken:
+            # The command only connects, or has needed fewer requests this time.
+            return await self.against(Breakage.REFUSALS, 0)
+        return execution, stub
+
+    def _relayed(self, breakage: Breakage) -> int:
+        """Return how many requests succeed, if the command has passed despite later trouble.
+
+        Otherwise a strict first step, such as a login or a wait for the service, would hide that
+        the command overlooks the rest.
+        """
+        for traffic in (each.traffic for each in self._passed):
+            half = (traffic.answers + 1) // 2
+            if breakage is Breakage.REFUSALS and traffic.is_answered and traffic.ends_unanswered:
+                return half
+            errors = sum(traffic.statuses[each] for each in traffic.server_errors)
+            if breakage is Breakage.ERRORS and errors > (0 if self.faults.all else _PROVOKED):
+                return min(half, traffic.answers_before_error)
+        return 0
 
     @property
     def _passed(self) -> list[Execution]:

@@ -54,7 +54,8 @@ class PacketTap:
 
     def _received(self, host: str, packet: Packet, at: float) -> None:
         traffic, connection = self._traffic, (host, packet.ports)
-        if packet.head or ((packet.opens or packet.closes) and connection in self._waiting):
+        was_awaited = connection in self._waiting
+        if packet.head or (was_awaited and (packet.opens or packet.closes)):
             traffic.add(host, self._waiting.pop(connection, at), at)
         if host not in traffic.own:
             return
@@ -64,4 +65,7 @@ class PacketTap:
         if packet.head:
             traffic.last_answer = at
             if status := _STATUS.match(packet.head):
-                traffic.statuses.add(int(status[1]))
+                traffic.statuses[int(status[1])] += 1
+            traffic.answers += was_awaited
+            if not traffic.server_errors:
+                traffic.answers_before_error = traffic.answers

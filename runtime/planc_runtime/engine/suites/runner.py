@@ -67,7 +67,7 @@ class SuiteRunner:
 
     def __post_init__(self) -> None:
         self.control = Control(
-            self.command, self.overload, self.history, self.would_pass, self.recorder
+            self.command, self.overload, self.history, self.would_pass, self.recorder, self.faults
         )
 
     @property

@@ -1,4 +1,4 @@
-"""A broken stub for a cluster, which only a test command reaches. The nodes are not touched."""
+"""A broken stub of a cluster, which only a test command reaches."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import asyncio
 import re
 import socket
 import ssl
-import struct
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass, field, replace
@@ -16,25 +15,17 @@ from tempfile import NamedTemporaryFile
 
 from planc_runtime.engine.nodes.certificates import FOLDER
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.suites.stub_connection import StubConnection
 from planc_runtime.interfaces.backend import HostCommand, World
 from planc_runtime.interfaces.client_hosts import ControlsClientHosts
 from planc_vocabulary.tls_file_names import FILES
 
-_REQUEST_LINE = re.compile(rb"[A-Z]+ \S+ HTTP/1\.[01]\r?\n")
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
-_BODY = b'{"error": "planc checks that the test command can fail"}'
-_ERROR = (
-    b"HTTP/1.1 500 Internal Server Error\r\nContent-Type: application/json\r\n"
-    b"Connection: close\r\nContent-Length: %d\r\n\r\n%b" % (len(_BODY), _BODY)
-)
-_CHUNK = 1 << 16
-_SILENCE = 1.0
-"""Seconds after which a silent client is reset, because it may be waiting for a greeting."""
 
 
 class Breakage(Enum):
     ERRORS = "answers every request with an error"
-    REFUSALS = "refuses every connection"
+    REFUSALS = "refuses every request"
 
 
 class CannotStub(Exception):
@@ -45,9 +36,23 @@ class CannotStub(Exception):
 class Stub:
     nodes: Sequence[ClusterNode]
     breakage: Breakage
-    has_requests: bool = False
+    relayed: int = 0
+    """The number of requests that the nodes still answer, before the stub breaks."""
+    _has_denied: bool = False
+    _admitted: int = 0
+    _servers: list[asyncio.Server] = field(default_factory=list)
     _substitutes: Mapping[str, str] = field(default_factory=dict)
     _handlers: set[asyncio.Task[None]] = field(default_factory=set)
+
+    def __str__(self) -> str:
+        delay = f" after the first {self.relayed:,}" if self.relayed else ""
+        return f"a stub that {self.breakage.value}{delay}"
+
+    @property
+    def has_broken(self) -> bool:
+        """Whether the command can have noticed the breakage. A refusal leaves no trace."""
+        is_refusing = self.breakage is Breakage.REFUSALS and self._admitted == self.relayed
+        return is_refusing or self._has_denied
 
     def diverted(self, command: HostCommand) -> HostCommand:
         """Return a command that names the stub wherever it named a node's address."""
@@ -68,48 +73,60 @@ class Stub:
         ]
         async with AsyncExitStack() as stack:
             self._substitutes = stack.enter_context(world.substitutes(host, dict(places)))
-            stack.push_async_callback(self._end_handlers)
             endpoints = {
-                (self._substitutes[address], port): node if name in node.tls else None
+                (self._substitutes[address], port): (node, name)
                 for address, node in places
                 for name, port in node.placement.ports.items()
             }
-            for endpoint, secured in endpoints.items():
-                listener = stack.enter_context(world.host(host).run(_listen, *endpoint))
-                if self.breakage is Breakage.REFUSALS:
-                    listener.close()
-                else:
-                    tls = secured and _tls_context(secured)
-                    server = await asyncio.start_server(self._accept, sock=listener, ssl=tls)
-                    stack.callback(server.close)
+            stack.push_async_callback(self._close)
+            for (address, port), (node, name) in endpoints.items():
+                listener = world.host(host).run(_listen, address, port)
+                tls = _tls_context(node) if name in node.tls and not self.relayed else None
+                accept = partial(self._accept, (node.host, port))
+                self._servers.append(await asyncio.start_server(accept, sock=listener, ssl=tls))
+            self._refuse_if_due()
             yield
 
-    async def _end_handlers(self) -> None:
+    def _admits(self) -> bool:
+        if self._admitted == self.relayed:
+            return False
+        self._admitted += 1
+        self._refuse_if_due()
+        return True
+
+    def _refuse_if_due(self) -> None:
+        if self.breakage is Breakage.REFUSALS and self._admitted == self.relayed:
+            self._stop_listening()
+
+    def _stop_listening(self) -> None:
+        for each in self._servers:
+            each.close()
+
+    async def _close(self) -> None:
+        self._stop_listening()
         for each in self._handlers:
             each.cancel()
         await asyncio.gather(*self._handlers, return_exceptions=True)
 
-    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._handlers.add(handler := asyncio.create_task(self._answer(reader, writer)))
+    def _accept(
+        self, target: tuple[str, int], reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        handler = asyncio.create_task(self._serve(StubConnection(reader, writer), target))
+        self._handlers.add(handler)
         handler.add_done_callback(self._handlers.discard)
 
-    async def _answer(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _serve(self, connection: StubConnection, target: tuple[str, int]) -> None:
         try:
             with suppress(OSError):
-                async with asyncio.timeout(_SILENCE):
-                    request = await reader.read(_CHUNK)
-                self.has_requests |= bool(request)
-                if _REQUEST_LINE.match(request):
-                    writer.write(_ERROR)
-                    # A reset for an unread body would replace the answer.
-                    while await reader.read(_CHUNK):
-                        pass
+                if self._admitted < self.relayed:
+                    request = await connection.relay(target, self._admits)
+                else:
+                    request = await connection.first_request()
+                self._has_denied |= bool(request)
+                if self.breakage is Breakage.ERRORS:
+                    await connection.answer_with_error(request)
         finally:
-            with suppress(OSError, AttributeError):
-                linger = struct.pack("ii", 1, 0)
-                connection = writer.get_extra_info("socket")
-                connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, linger)
-            writer.transport.abort()
+            connection.reset()
 
 
 def _listen(address: str, port: int) -> socket.socket:

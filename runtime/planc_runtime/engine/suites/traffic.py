@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -29,8 +29,12 @@ class Traffic:
     """When the cluster first accepted a connection, or answered a datagram."""
     last_connect: float = -inf
     last_answer: float = -inf
-    statuses: set[int] = field(default_factory=set)
+    answers: int = 0
+    """The requests that the cluster has answered. Of a fast load, planc counts only a sample."""
+    statuses: Counter[int] = field(default_factory=Counter)
     """Those of the answers in plain HTTP/1."""
+    answers_before_error: int = 0
+    """The answers before the first one with a 5xx status."""
 
     def add(self, host: str, start: float, end: float) -> None:
         spans = self.exchanges[host]
@@ -59,4 +63,4 @@ class Traffic:
     @property
     def has_only_errors(self) -> bool:
         """A test may expect a 503 under a fault, but a 500 is never the intended answer."""
-        return self.statuses == {HTTPStatus.INTERNAL_SERVER_ERROR}
+        return {*self.statuses} == {HTTPStatus.INTERNAL_SERVER_ERROR}
