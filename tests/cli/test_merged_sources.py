@@ -153,6 +153,14 @@ def test_an_edit_may_be_committed_after_the_job(job: Path) -> None:
     assert compare(before, take(job)) == []
 
 
+def test_a_committed_cache_of_planc_is_no_difference(job: Path) -> None:
+    commit(job, {"project/.planc/cache/entry": "as committed"})
+    write(job, {"project/.planc/cache/entry": "of the job"})
+    tested = take(job)
+    write(job, {"project/.planc/cache/entry": "of the merge"})
+    assert compare(tested, take(job)) == []
+
+
 def test_untracked_sources_are_compared_or_named(job: Path, merging: Path) -> None:
     write(job, {"project/new.py": "one"})
     assert "not compared: new.py" in compare(take(job), take(merging))[0]

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 import shutil
+import sys
 
 import pytest
 from tests.support.docker import python_image, require_engine
 from tests.support.running import ran
 
 from planc.cli.main import main
+from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.suites import control
 from planc_runtime.linux.detection import network_mode
 
@@ -132,9 +134,11 @@ def test_a_load_that_has_failed_needs_no_extra_execution(project):
 @pytest.mark.usefixtures("_namespaces")
 @pytest.mark.parametrize(
     ("plant", "verdict", "text"),
-    [(None, "passed", "counts only as load"), ("breaks", "inconclusive", "status 500")],
+    [(None, "passed", "counts only as load"), ("breaks", "inconclusive", "such as 500")],
 )
-def test_a_load_generator_can_serve_other_checks(project, plant, verdict, text):
+def test_a_load_generator_can_serve_other_checks(project, monkeypatch, plant, verdict, text):
+    monkeypatch.setattr(commands, "recovery_bound", lambda _: 0.1 if plant else 30)
+    monkeypatch.setattr(commands, "_LONGEST_PAUSE", 0.01)
     body = f"{RESTART}\nexpect count(running(site)) == 1"
     summary = judge(project, verdict, text, f"{BROWSE} careless /", body, plant=plant)
     assert [each.result for each in summary.expectations].count("passed") == 1
@@ -220,3 +224,55 @@ def test_a_hunt_ends_at_its_first_incident_if_the_command_cannot_fail(project, c
     output = " ".join(capsys.readouterr().out.split())
     assert BLIND in output
     assert "0.0 s" not in output
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize(
+    "body", [RESTART, "restart web1\nwait until ready(web1) within 30s\nrun tests"]
+)
+@pytest.mark.parametrize(("plant", "verdict"), [(None, "passed"), ("breaks", "inconclusive")])
+def test_a_strict_last_step_hides_no_lasting_error(project, monkeypatch, body, plant, verdict):
+    monkeypatch.setattr(commands, "recovery_bound", lambda _: 0.1 if plant else 30)
+    monkeypatch.setattr(commands, "_LONGEST_PAUSE", 0.01)
+    command = f"sh -c '{BROWSE} /; {BROWSE} /health'"
+    judge(project, verdict, "overlooks errors" if plant else "", command, body, plant=plant)
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize("body", ['xfail "BUG-1"\nrun tests', 'run tests xfail "BUG-1"'])
+@pytest.mark.parametrize(
+    ("command", "rest", "verdict", "text"),
+    [
+        (f"{BROWSE} /", "{ crash web1 }", "xfailed", ""),
+        ("python3 -S tool.py order", "{ crash cache }", "inconclusive", "tested nothing"),
+        (f"{BROWSE} /error", "for 1s { crash cache }", "inconclusive", "before the faults"),
+        (f"{sys.executable} -m pytest -q untidy.py", "{ crash cache }", "inconclusive", "fixtures"),
+    ],
+)
+def test_a_known_bug_needs_tests_that_ran(project, body, command, rest, verdict, text):
+    (project / "tool.py").write_text("import socket\nsocket.create_connection(('web1', 81))")
+    (project / "untidy.py").write_text(
+        "import pytest, urllib.request\n"
+        "@pytest.fixture\n"
+        "def page():\n"
+        "    urllib.request.urlopen('http://web1:8000')\n"
+        "    import a_renamed_helper\n"
+        "def test_it(page): pass\n"
+    )
+    if verdict == "xfailed" and body.startswith("xfail"):
+        verdict = "failed"  # The pytest plug-in applies the mark of a scenario.
+    length, brace, faults = rest.partition("{")
+    body = body.replace("tests", f"tests {length}")
+    judge(project, verdict, text, command, f"{body} {brace}{faults}")
+
+
+@pytest.mark.usefixtures("_namespaces")
+def test_a_fault_is_not_why_a_test_is_marked_as_unfinished(project):
+    (project / "checks.py").write_text(
+        "import pytest, urllib.request\n"
+        "def test_it(): urllib.request.urlopen('http://web1:8000')\n"
+        "@pytest.mark.xfail\n"
+        "def test_later(): assert False\n"
+    )
+    command = f"{sys.executable} -m pytest -q checks.py"
+    judge(project, "passed", "", command, "run tests { crash cache }")

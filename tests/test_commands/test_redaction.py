@@ -37,6 +37,16 @@ scenario "s" {{
     [summary] = ran(project, text, "local")
     assert "it broke" in summary.model_dump_json()
     assert "MADE0" not in summary.model_dump_json()
-    # A probe that is cancelled while it starts can leave a hidden file, which is not uploaded.
-    files = [e for name in ("reports", ".planc") for e in (project / name).rglob("[!.]*")]
+    files = [e for name in ("reports", ".planc") for e in (project / name).rglob("*")]
     assert [each for each in files if each.is_file() and b"MADE0" in each.read_bytes()] == []
+
+
+def test_an_inherited_token_is_redacted(project, monkeypatch):
+    monkeypatch.setenv("CI_JOB_TOKEN", "MADE0UPMADE0UP")
+    text = """plan "p"
+use "shop.plan"
+workload tests on api { command "sh -c 'echo it sent $CI_JOB_TOKEN; exit 1'" }
+scenario "s" { run tests }
+"""
+    [summary] = ran(project, text, "local")
+    assert "it sent ***" in summary.model_dump_json()

@@ -67,6 +67,10 @@ class SourceSnapshot:
             if found := _repository_id(root / name) if name[-1] == "/" else _text_id(root / name):
                 snapshot.untracked[name] = found
         snapshot.is_complete = next(kept, None) is None
+        # Someone may have committed what planc or an interpreter rewrites in every run.
+        is_scratch = cache(lambda folder: _is_scratch(root, folder))
+        for name in [e for e in snapshot.edited if any(map(is_scratch, _folders_of(e)))]:
+            del snapshot.edited[name]
         modules = posixpath.normpath(generated)
         for files in (snapshot.edited, snapshot.untracked):
             for name in [e for e in files if e.endswith(".py") and modules in _folders_of(e)]:
@@ -197,6 +201,13 @@ def _is_output(root: Path, name: str) -> bool:
         )
     except OSError:
         return True
+
+
+def _is_scratch(root: Path, name: str) -> bool:
+    folder = Path(os.path.normpath(root / name))
+    with suppress(OSError):
+        return output_folders.is_private_folder(folder) or output_folders.is_cache_folder(folder)
+    return False
 
 
 def _repository_id(folder: Path) -> str:

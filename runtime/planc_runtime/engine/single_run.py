@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.probes import node_commands
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     alias_of,
@@ -103,6 +104,7 @@ def run_once(
         with writing(folder):
             summary.write(folder)
         certificates.remove_keys(folder)
+        node_commands.remove_outputs(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
         # This comes first, because a folder that cannot be read would not be redacted.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 
 from planc_runtime.interfaces.text_conversion import printable
@@ -21,6 +22,9 @@ _CREDENTIAL = re.compile(
             | \bbearer\s++ | --password\s++ | ://[^/:@\s]{0,64}:(?=[^@/\s]{1,256}@) )
     (?P<value> (?<=")[^"\s]++(?=") | [^\s"'&,;@}\]]+ )"""
 )
+_SECRET_VARIABLE = re.compile(r"(?i)(pass(word|wd|phrase)|secret|token|(api|access|private)_?key)$")
+_SHORTEST_INHERITED = 12
+"""A shorter value may be a word such as `postgres`, which also occurs in other text."""
 _PROSE_OR_NUMBER = re.compile(r"[A-Za-z][a-z]{0,14}[.:]?|\d+")
 """What follows such a name in "invalid token: expired", or as a fencing token."""
 _WORD_WITH_DIGIT = re.compile(r"(?<![\w-])[A-Za-z_-]*+\d[\w-]*+")
@@ -45,7 +49,15 @@ def redacted(text: str) -> str:
     """Mask secrets and credentials in what a program wrote. Call this before cutting the text."""
     # A colour may come between a name and its value.
     text = _COLOR.sub("", text)
-    return _without_credentials(Redactor(secret_values()).data(text), is_request=False)
+    return _without_credentials(
+        Redactor({*secret_values(), *_inherited_secrets()}).data(text), is_request=False
+    )
+
+
+def _inherited_secrets() -> list[str]:
+    """A program inherits variables that no plan names, such as the token of a CI job."""
+    named = (os.environ[name] for name in os.environ if _SECRET_VARIABLE.search(name))
+    return [each for each in named if len(each) >= _SHORTEST_INHERITED]
 
 
 def _without_credentials(text: str, is_request: bool) -> str:

@@ -24,7 +24,7 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        status = 500 if is_broken or self.path == "/error" else 200
+        status = 500 if (is_broken and self.path != "/health") or self.path == "/error" else 200
         for awaited in (False, True) if self.path == "/slow" else ():
             while has_cache() is not awaited:
                 time.sleep(0.01)

@@ -25,6 +25,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
 
+_OUTPUT_PREFIX = ".command-"
 _numbers = itertools.count(1)
 
 
@@ -120,13 +121,19 @@ async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict
 @contextlib.contextmanager
 def _output_files(folder: Path) -> Iterator[tuple[Path, Path]]:
     """Provide temporary paths for a program's standard output and standard error."""
-    name = f".command-{next(_numbers)}"
+    name = f"{_OUTPUT_PREFIX}{next(_numbers)}"
     paths = folder.absolute() / f"{name}.out", folder.absolute() / f"{name}.err"
     try:
         yield paths
     finally:
         for path in paths:
             path.unlink(missing_ok=True)
+
+
+def remove_outputs(folder: Path) -> None:
+    """Remove the unredacted files of programs that were cancelled while they started."""
+    for path in folder.glob(f"{_OUTPUT_PREFIX}*"):
+        path.unlink(missing_ok=True)
 
 
 def _read_output(file: Path) -> str:

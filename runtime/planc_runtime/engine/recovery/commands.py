@@ -106,20 +106,20 @@ class CommandRecovery:
         def since_heal() -> list[Execution]:
             return [each for each in suite.executions if each.start >= healed]
 
-        async def attempt() -> set[str]:
+        async def attempt() -> bool:
             nonlocal missed
             failed = suite.missed_in(await suite.execute())
             # A hunt tolerates flaky tests, so it needs each to pass, but not all at once.
             missed = failed & missed if missed and suite.is_judged_by_test else failed
             if not (missed or _has_held(suite, since_heal())):
                 missed = suite.missed_in(await suite.execute())
-            return missed
+            return bool(missed) or suite.overlooks_errors(suite.executions[-1])
 
         if done := since_heal():
             missed = suite.missed_in(done[-1])
         else:
             await wait_for_nodes(topology, self.wait_ready)
-        if missed or not _has_held(suite, done):
+        if missed or not _has_held(suite, done) or suite.overlooks_errors(done[-1]):
             is_hung = suite.executions and suite.executions[-1].status is None
             attempts = _ATTEMPTS_IF_HUNG if is_hung else _ATTEMPTS
             bound = recovery_bound(len(topology.nodes()))

@@ -53,7 +53,7 @@ class Control:
     async def _provoked(self) -> BlindPass | None:
         for wanted in (each for each in self._needed() if each not in self._tried):
             self._tried.add(wanted)
-            execution, stub = await self.against(wanted, self._relayed(wanted))
+            execution, stub = await self.against(wanted)
             if self.passes(execution):
                 return BlindPass(execution, f"against {stub}")
             if execution.status is None:
@@ -64,22 +64,24 @@ class Control:
                 )
         return None
 
-    async def against(self, breakage: Breakage, relayed: int) -> tuple[Execution, Stub]:
+    async def against(
+        self, breakage: Breakage, *, may_relay: bool = True
+    ) -> tuple[Execution, Stub]:
         """Execute the command against a stub, and return the stub that has decided."""
         seconds = _FACTOR * max(each.end - each.start for each in self._passed) + _MARGIN
 
         def is_overdue(start: float) -> bool:
             return Patience(self.overload, start, seconds).is_over(self.command.context.now())
 
-        stub = Stub(self.command.own_nodes, breakage, relayed)
+        stub = Stub(self.command.own_nodes, breakage, self._relayed(breakage) * may_relay)
         execution = await self.command.execute(is_overdue, stub)
         if self.passes(execution) and not stub.has_broken:
             # The command only connects, or has needed fewer requests this time.
-            return await self.against(Breakage.REFUSALS, 0)
+            return await self.against(Breakage.REFUSALS, may_relay=False)
         return execution, stub
 
     def _relayed(self, breakage: Breakage) -> int:
-        """Return how many requests succeed, if the command has passed despite later trouble.
+        """Return how many requests succeed, if the command has passed despite later errors.
 
         Otherwise a strict first step, such as a login or a wait for the service, would hide that
         the command overlooks the rest.

@@ -51,11 +51,6 @@ class Execution:
         return self.report is None or bool(self.report.passed or self.report.failed)
 
     @property
-    def has_only_unloaded(self) -> bool:
-        """Whether it failed only for tests that could not be imported, collected or compiled."""
-        return bool(self.report and self.failed and self.failed <= self.report.unloaded)
-
-    @property
     def doubt(self) -> str:
         """Why it shows nothing about the cluster, whatever its status is."""
         if self.report and self.report.doubt:

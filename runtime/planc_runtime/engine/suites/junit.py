@@ -29,6 +29,10 @@ class Report:
     unloaded: set[str] = field(default_factory=set)
     """Those of `failed` that are no test that ran: a file or package that could not be imported,
     collected or compiled, and a report that is not XML."""
+    in_fixtures: set[str] = field(default_factory=set)
+    """Those of `failed` whose set-up or tear-down has failed, if the runner says so."""
+    unfinished: set[str] = field(default_factory=set)
+    """Those of `skipped` that their author has marked as `todo` or `xfail`."""
     doubt: str = ""
     """Why the results of this execution cannot be separated from those of another one."""
 
@@ -59,6 +63,10 @@ def tally(documents: Sequence[Sequence[Case]], *, has_succeeded: bool) -> Report
             report.repeated.add(name)
         if test.case.is_unloaded:
             report.unloaded.add(name)
+        if test.case.is_in_fixture:
+            report.in_fixtures.add(name)
+        if test.case.is_expected_to_fail:
+            report.unfinished.add(name)
     return report
 
 

@@ -71,6 +71,8 @@ class Case:
     message: str = ""
     is_also_skipped: bool = False
     is_unloaded: bool = False
+    is_in_fixture: bool = False
+    is_expected_to_fail: bool = False
 
     @property
     def identity(self) -> tuple[tuple[str, ...], str, str]:
@@ -157,6 +159,11 @@ def _case(element: Element, suite: Suite) -> Case:
         "" if problem is None else _message(problem),
         is_also_skipped=skip is not None,
         is_unloaded=outcome is Outcome.FAILED and _stands_for_file(classname, name, suite),
+        # For other runners, an error is any exception of the test itself.
+        is_in_fixture=suite.dialect is Dialect.PYTEST
+        and problem is not None
+        and problem.tag == "error",
+        is_expected_to_fail=skip is not None and skip.get("type") in ("todo", "pytest.xfail"),
     )
 
 

@@ -11,6 +11,7 @@ from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.interfaces.client_hosts import Capture, Packet
 
 _STATUS = re.compile(rb"HTTP/1\.[01] ([2-5]\d\d)")
+_REQUEST = re.compile(rb"[A-Z]+ /\S*")
 
 
 class PacketTap:
@@ -28,6 +29,9 @@ class PacketTap:
             for node in reversed(nodes)
             for address in (node.host, node.placement.address, node.placement.address6)
         }
+        self._ports = {(e.machine, port) for e in nodes for port in e.placement.ports.values()}
+        self._lines: dict[tuple[str, tuple[int, int]], bytes] = {}
+        """For each connection, the method and the path of the request that has no answer yet."""
         self._waiting: dict[tuple[str, tuple[int, int]], float] = {}
         """For each connection, the time of a request that has no answer yet."""
 
@@ -41,13 +45,17 @@ class PacketTap:
         if has_gap:
             # Their answers may be among the dropped packets.
             self._waiting.clear()
+            self._lines.clear()
 
     def _sent(self, host: str, packet: Packet, at: float) -> None:
         if packet.opens and host in self._traffic.own:
             self._traffic.last_connect = at
         if packet.opens or packet.head:
             self._traffic.add(host, at, at)
+            self._traffic.knows_port |= (host, packet.ports[1]) in self._ports
             self._waiting.setdefault((host, packet.ports), at)
+        if line := _REQUEST.match(packet.head):
+            self._lines[host, packet.ports] = line[0]
         if packet.closes:
             # The last bytes may have needed no answer, so they were no wait.
             self._waiting.pop((host, packet.ports), None)
@@ -65,7 +73,7 @@ class PacketTap:
         if packet.head:
             traffic.last_answer = at
             if status := _STATUS.match(packet.head):
-                traffic.statuses[int(status[1])] += 1
+                traffic.add_status(self._lines.pop(connection, b""), int(status[1]))
             traffic.answers += was_awaited
             if not traffic.server_errors:
                 traffic.answers_before_error = traffic.answers

@@ -16,7 +16,13 @@ from planc_runtime.controls.controls_for_commands import CommandCheck
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
-from planc_runtime.engine.state.fault_periods import fault_periods, overlaps_any, periods_of
+from planc_runtime.engine.state.fault_periods import (
+    Period,
+    end_of,
+    fault_periods,
+    overlaps_any,
+    periods_of,
+)
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.suites import fault_meeting
 from planc_runtime.engine.suites.baseline import Baseline
@@ -24,6 +30,7 @@ from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.control import Control
 from planc_runtime.engine.suites.execution import COMMAND, Execution, listed
 from planc_runtime.engine.suites.passes import Passes, Site
+from planc_runtime.engine.suites.relevance import irrelevance, tested_nothing
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import UnusableSuite
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -96,7 +103,7 @@ class SuiteRunner:
         if self.is_hunted:
             await self._sample(2 if is_load or has_statements else 0)
         elif is_load and has_statements and not (self.faults.all or self.baseline.executions):
-            self._judge(await self.execute(), "before the faults, ", only_problems=True)
+            self._judge_first(await self.execute())
         self._block_start, self.executions = self._now(), []
         self._may_meet_fault = has_statements
         self.started.clear()
@@ -167,23 +174,37 @@ class SuiteRunner:
             verdict = self._pass(execution)
         self.record(verdict, self.site(Concern.SAFETY))
 
+    def _judge_first(self, execution: Execution) -> None:
+        """The known bug of a load is in its recovery, which a broken load cannot show."""
+        if self._is_known_bug and (failed := execution.failed):
+            problem = execution.describe(failed)
+            measured = f"`xfail` excuses no load that fails before the faults: {problem}"
+            verdict = execution.verdict(Result.INCONCLUSIVE, measured, failed)
+            return self.record(verdict, self.site(Concern.SAFETY))
+        return self._judge(execution, "before the faults, ", only_problems=True)
+
     def failure(self, execution: Execution, when: str, missed: set[str]) -> Verdict:
-        """Tests that cannot even be imported say nothing about the cluster."""
-        traffic, measured = execution.traffic, when + execution.describe(missed)
-        is_hidden = any(
-            fault_meeting.hides_attempts(each, traffic)
-            and overlaps_any(execution.start, execution.end, periods_of([each]))
-            for each in self.faults.all
-        )
-        # Without the packets, a refused connection looks like none.
-        is_hidden |= not traffic.is_exact and any(e.traffic.exchanges for e in self.history)
-        # If the tests have loaded before, then it is the cluster that keeps them from it now.
-        is_unloaded = execution.has_only_unloaded and not self.baseline.required - {COMMAND}
-        if (traffic.exchanges or is_hidden) and not is_unloaded:
-            return execution.verdict(Result.FAILED, measured, missed)
-        unloaded = f"some tests of the command could not be loaded: {measured}"
-        reason = unloaded if is_unloaded else _tested_nothing(measured)
-        return execution.verdict(Result.INCONCLUSIVE, reason, missed)
+        measured = when + execution.describe(missed)
+        if doubt := irrelevance(
+            execution, measured, self.history, self.faults.all, is_known_bug=self._is_known_bug
+        ):
+            return execution.verdict(Result.INCONCLUSIVE, doubt, missed)
+        return execution.verdict(Result.FAILED, measured, missed)
+
+    @property
+    def _is_known_bug(self) -> bool:
+        config = self.command.config
+        is_marked = config.declaration.xfail and not config.options.ignore_xfail
+        return bool(is_marked or self.recorder.known_bug_at(self.location))
+
+    def overlooks_errors(self, execution: Execution) -> bool:
+        """Return whether at least half of its requests stayed broken, and only since the faults."""
+        windows = [Period(each.record.start, end_of(each)) for each in self.faults.all]
+        if not windows or overlaps_any(execution.start, execution.end, windows):
+            return False
+        earlier = (each.traffic.left_broken for each in self.history if each.end < min(windows)[0])
+        broken = execution.traffic.left_broken.difference(*earlier)
+        return bool(broken) and 2 * len(broken) >= len(execution.traffic.last_statuses)
 
     def _pass(self, execution: Execution) -> Verdict:
         self.passes.rest_on(execution.claimed)
@@ -202,10 +223,18 @@ class SuiteRunner:
 
     def _doubt(self, execution: Execution) -> str:
         if execution.doubt:
-            return _tested_nothing(execution.doubt)
-        if execution.skipped and self.faults.all and not self.baseline.executions:
+            return tested_nothing(execution.doubt)
+        if self.overlooks_errors(execution):
+            status = min(execution.traffic.server_errors)
             return (
-                f"a fault may be why tests were skipped: {listed(execution.skipped)}; "
+                f"the command overlooks errors: it passed after the faults, although "
+                f"{self.cluster} still answered at least half of its requests with a status "
+                f"such as {status}"
+            )
+        skipped = execution.skipped - (execution.report.unfinished if execution.report else set())
+        if skipped and self.faults.all and not self.baseline.executions:
+            return (
+                f"a fault may be why tests were skipped: {listed(skipped)}; "
                 f"add `run {self.name}` before the first fault"
             )
         return ""
@@ -308,10 +337,6 @@ class SuiteRunner:
             return Verdict(Result.PASSED, _passed(execution))
         missed = execution.failed | execution.misses(self.passes.tests or set(), as_claimed=True)
         return execution.verdict(Result.FAILED, execution.describe(missed), missed)
-
-
-def _tested_nothing(reason: str) -> str:
-    return f"the command tested nothing: {reason}"
 
 
 def _passed(execution: Execution) -> str:

@@ -12,6 +12,7 @@ from planc_runtime.history.windows import Intervals
 
 _RESOLUTION = 0.005
 """Exchanges that are closer than this are stored as one, which bounds the memory of a long load."""
+_MAX_LINES = 1000
 
 
 @dataclass(slots=True)
@@ -27,6 +28,8 @@ class Traffic:
     """For each host, the times of requests and of the waits for their answers."""
     contact: float | None = None
     """When the cluster first accepted a connection, or answered a datagram."""
+    knows_port: bool = False
+    """Whether the command has tried a port that a node declares."""
     last_connect: float = -inf
     last_answer: float = -inf
     answers: int = 0
@@ -35,12 +38,19 @@ class Traffic:
     """Those of the answers in plain HTTP/1."""
     answers_before_error: int = 0
     """The answers before the first one with a 5xx status."""
+    last_statuses: dict[bytes, int] = field(default_factory=dict)
+    """By the start of a request's line. Only the first `_MAX_LINES` lines are kept."""
 
     def add(self, host: str, start: float, end: float) -> None:
         spans = self.exchanges[host]
         if spans and start <= spans[-1][1] + _RESOLUTION:
             start, end = min(start, spans[-1][0]), max(end, spans.pop()[1])
         spans.append((start, end))
+
+    def add_status(self, line: bytes, status: int) -> None:
+        self.statuses[status] += 1
+        if line and (line in self.last_statuses or len(self.last_statuses) < _MAX_LINES):
+            self.last_statuses[line] = status
 
     def use_of(self, others: Collection[str] = ()) -> Intervals:
         """Return when the command used its cluster, or some other hosts."""
@@ -59,6 +69,12 @@ class Traffic:
     @property
     def server_errors(self) -> set[int]:
         return {each for each in self.statuses if each >= HTTPStatus.INTERNAL_SERVER_ERROR}
+
+    @property
+    def left_broken(self) -> set[bytes]:
+        """The requests whose last answer was a server error, so that no retry has helped."""
+        errors = self.server_errors
+        return {line for line, status in self.last_statuses.items() if status in errors}
 
     @property
     def has_only_errors(self) -> bool:

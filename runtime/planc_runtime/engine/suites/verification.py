@@ -63,8 +63,7 @@ async def verify_passes(
 
 def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
     """Return whether a load generator has served other checks, and its cluster answers again."""
-    last = runner.history[-1].traffic
-    if last.statuses and {*last.statuses} == last.server_errors:
+    if runner.history[-1].traffic.has_only_errors:
         return False
     is_load = all(each.check.load_start is not None for each in sites)
     return is_load and bool(runner.passes.later_results(runner.recorder.summary.expectations))
@@ -72,7 +71,7 @@ def _is_only_load(runner: SuiteRunner, sites: Collection[Site]) -> bool:
 
 async def _apply_defect(runner: SuiteRunner) -> None:
     """Let the execution against the stub decide, for `--control error-responses`."""
-    execution, _ = await runner.control.against(Breakage.ERRORS, relayed=0)
+    execution, _ = await runner.control.against(Breakage.ERRORS)
     runner.controls.command_broken(runner.name, execution.start)
     verdict = runner.verdict_against_stub(execution)
     for site in runner.passes.withdraw(runner.recorder.summary.expectations):
