@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shutil
+import subprocess
 import sys
 
 import pytest
@@ -72,6 +73,7 @@ def judge(project, verdict, text, *parts, **options):
             "after the first 1",
         ),
         ("polls", "at 300ms crash cache for 300ms", "passed", "with the status 503"),
+        ("/ start spare", "at 300ms crash cache", "passed", ""),
         ("erring / /error", "", "passed", "with the status 500"),
         ("unavailable /cached", "crash cache", "passed", "with the status 503"),
     ],
@@ -276,3 +278,15 @@ def test_a_fault_is_not_why_a_test_is_marked_as_unfinished(project):
     )
     command = f"{sys.executable} -m pytest -q checks.py"
     judge(project, "passed", "", command, "run tests { crash cache }")
+
+
+@pytest.mark.usefixtures("_namespaces")
+@pytest.mark.parametrize("habit", ["", "careless"])
+def test_a_held_cluster_verifies_a_command(project, habit):
+    (project / "plans/p.plan").write_text(plan(f"{BROWSE} {habit} /", "run tests"))
+    command = [sys.executable, "-m", "planc", "up", "plans/p.plan"]
+    done = subprocess.run(
+        command, input="run tests\nexit\n", capture_output=True, text=True, check=False
+    )
+    assert (BLIND in done.stdout + done.stderr) == bool(habit)
+    assert ("ok: run tests" in done.stdout) != bool(habit)

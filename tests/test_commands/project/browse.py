@@ -7,6 +7,7 @@ import json
 import os
 import sys
 import time
+from contextlib import suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
@@ -42,6 +43,9 @@ if "polls" in words:
 for word in words:
     while word in ("start", "end") and not has_reached(word):
         time.sleep(0.01)
+    if word == "spare":
+        with suppress(OSError):
+            HTTPConnection(connection.host, 8000).connect()
     if word[0].isdigit():
         time.sleep(float(word))
     while word[0] == "/" and not works(word):

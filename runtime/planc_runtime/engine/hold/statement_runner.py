@@ -12,6 +12,7 @@ from typing import Any
 from planc_runtime.engine.hold.fault_block import FaultBlock
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
@@ -37,6 +38,7 @@ class StatementRunner:
     interpreter: Interpreter
     waiter: StartWaiter
     inconclusive: InconclusiveReasons
+    commands: CommandRecovery
     names: dict[str, Any] = field(default_factory=dict)
     """The declarations and variables, which all statements share."""
     _actions: dict[int, list[object]] = field(default_factory=dict)
@@ -56,6 +58,7 @@ class StatementRunner:
             if (running := eval(program, self.names)) is not None:
                 await running
             self.interpreter.finish_body(completed=True)
+            await self.commands.verify_passes()
         finally:
             self._actions[number] = [e for e in self._all_actions() if id(e) not in known]
         await self._wait_ready([node for node in starts if node.starts != starts[node]])

@@ -13,6 +13,9 @@ from planc_runtime.interfaces.client_hosts import Capture, Packet
 _STATUS = re.compile(rb"HTTP/1\.[01] ([2-5]\d\d)")
 _REQUEST = re.compile(rb"[A-Z]+ /\S*")
 
+_Connection = tuple[str, tuple[int, int]]
+"""The node's host, and both ports."""
+
 
 class PacketTap:
     def __init__(
@@ -30,9 +33,11 @@ class PacketTap:
             for address in (node.host, node.placement.address, node.placement.address6)
         }
         self._ports = {(e.machine, port) for e in nodes for port in e.placement.ports.values()}
-        self._lines: dict[tuple[str, tuple[int, int]], bytes] = {}
+        self._new: dict[_Connection, bool] = {}
+        """Whether each connection since the cluster's last answer is waiting for the cluster."""
+        self._lines: dict[_Connection, bytes] = {}
         """For each connection, the method and the path of the request that has no answer yet."""
-        self._waiting: dict[tuple[str, tuple[int, int]], float] = {}
+        self._waiting: dict[_Connection, float] = {}
         """For each connection, the time of a request that has no answer yet."""
 
     def look(self) -> None:
@@ -46,19 +51,24 @@ class PacketTap:
             # Their answers may be among the dropped packets.
             self._waiting.clear()
             self._lines.clear()
+            self._new.clear()
+        self._traffic.ends_unanswered = any(self._new.values())
 
     def _sent(self, host: str, packet: Packet, at: float) -> None:
-        if packet.opens and host in self._traffic.own:
-            self._traffic.last_connect = at
+        connection = host, packet.ports
+        if host in self._traffic.own and (
+            packet.opens or (packet.head and connection in self._new)
+        ):
+            self._new[connection] = True
         if packet.opens or packet.head:
             self._traffic.add(host, at, at)
             self._traffic.knows_port |= (host, packet.ports[1]) in self._ports
-            self._waiting.setdefault((host, packet.ports), at)
+            self._waiting.setdefault(connection, at)
         if line := _REQUEST.match(packet.head):
-            self._lines[host, packet.ports] = line[0]
+            self._lines[connection] = line[0]
         if packet.closes:
             # The last bytes may have needed no answer, so they were no wait.
-            self._waiting.pop((host, packet.ports), None)
+            self._waiting.pop(connection, None)
 
     def _received(self, host: str, packet: Packet, at: float) -> None:
         traffic, connection = self._traffic, (host, packet.ports)
@@ -70,8 +80,11 @@ class PacketTap:
         # Other segments may belong to an earlier execution.
         if traffic.contact is None and (packet.opens or packet.is_datagram):
             traffic.contact = at
+        if packet.opens and connection in self._new:
+            self._new[connection] = False
         if packet.head:
-            traffic.last_answer = at
+            traffic.is_answered = True
+            self._new.clear()
             if status := _STATUS.match(packet.head):
                 traffic.add_status(self._lines.pop(connection, b""), int(status[1]))
             traffic.answers += was_awaited

@@ -17,20 +17,18 @@ from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
 from planc_runtime.engine.state.fault_periods import (
-    Period,
-    end_of,
     fault_periods,
     overlaps_any,
     periods_of,
 )
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.suites import fault_meeting
+from planc_runtime.engine.suites import doubts, fault_meeting
 from planc_runtime.engine.suites.baseline import Baseline
 from planc_runtime.engine.suites.command import SuiteCommand
 from planc_runtime.engine.suites.control import Control
-from planc_runtime.engine.suites.execution import COMMAND, Execution, listed
+from planc_runtime.engine.suites.execution import COMMAND, Execution
 from planc_runtime.engine.suites.passes import Passes, Site
-from planc_runtime.engine.suites.relevance import irrelevance, tested_nothing
+from planc_runtime.engine.suites.relevance import irrelevance
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.errors import UnusableSuite
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
@@ -198,46 +196,21 @@ class SuiteRunner:
         return bool(is_marked or self.recorder.known_bug_at(self.location))
 
     def overlooks_errors(self, execution: Execution) -> bool:
-        """Return whether at least half of its requests stayed broken, and only since the faults."""
-        windows = [Period(each.record.start, end_of(each)) for each in self.faults.all]
-        if not windows or overlaps_any(execution.start, execution.end, windows):
-            return False
-        earlier = (each.traffic.left_broken for each in self.history if each.end < min(windows)[0])
-        broken = execution.traffic.left_broken.difference(*earlier)
-        return bool(broken) and 2 * len(broken) >= len(execution.traffic.last_statuses)
+        return doubts.overlooks_errors(execution, self.history, self.faults.all)
 
     def _pass(self, execution: Execution) -> Verdict:
         self.passes.rest_on(execution.claimed)
-        remarks = []
-        if errors := execution.traffic.server_errors:
-            remarks.append(
-                f"{self.name} passed, although {self.cluster} answered some of its requests with "
-                f"the status {min(errors)}"
-            )
-        if execution.report and (repeated := execution.report.repeated):
-            remarks.append(f"tests of {self.name} passed only when repeated: {listed(repeated)}")
+        remarks = [*doubts.remarks_on(execution, self.command.suite)]
         if not (self.is_load or self.is_hunted):
             for each in fault_meeting.faults_since(self.faults.all, self._block_start):
                 remarks += fault_meeting.qualifications(each, execution.traffic, self.name)
         return Verdict(Result.PASSED, _passed(execution), remarks=remarks)
 
     def _doubt(self, execution: Execution) -> str:
-        if execution.doubt:
-            return tested_nothing(execution.doubt)
-        if self.overlooks_errors(execution):
-            status = min(execution.traffic.server_errors)
-            return (
-                f"the command overlooks errors: it passed after the faults, although "
-                f"{self.cluster} still answered at least half of its requests with a status "
-                f"such as {status}"
-            )
-        skipped = execution.skipped - (execution.report.unfinished if execution.report else set())
-        if skipped and self.faults.all and not self.baseline.executions:
-            return (
-                f"a fault may be why tests were skipped: {listed(skipped)}; "
-                f"add `run {self.name}` before the first fault"
-            )
-        return ""
+        suite, has_baseline = self.command.suite, bool(self.baseline.executions)
+        return doubts.doubt_about(
+            execution, suite, self.history, self.faults.all, has_baseline=has_baseline
+        )
 
     def _missed_fault(self, execution: Execution) -> str:
         faults = () if self.is_load else self._missed_faults([execution])

@@ -6,7 +6,6 @@ from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field
 from http import HTTPStatus
-from math import inf
 
 from planc_runtime.history.windows import Intervals
 
@@ -30,8 +29,9 @@ class Traffic:
     """When the cluster first accepted a connection, or answered a datagram."""
     knows_port: bool = False
     """Whether the command has tried a port that a node declares."""
-    last_connect: float = -inf
-    last_answer: float = -inf
+    is_answered: bool = False
+    ends_unanswered: bool = False
+    """Whether a connection after the last answer was not accepted, or had a request without one."""
     answers: int = 0
     """The requests that the cluster has answered. Of a fast load, planc counts only a sample."""
     statuses: Counter[int] = field(default_factory=Counter)
@@ -56,15 +56,6 @@ class Traffic:
         """Return when the command used its cluster, or some other hosts."""
         hosts = {*self.own, *others}
         return Intervals.union(span for each in hosts for span in self.exchanges.get(each, ()))
-
-    @property
-    def is_answered(self) -> bool:
-        return self.last_answer > -inf
-
-    @property
-    def ends_unanswered(self) -> bool:
-        """Whether the command got no answer after its last attempt to connect."""
-        return self.last_connect > self.last_answer
 
     @property
     def server_errors(self) -> set[int]:

@@ -92,7 +92,14 @@ def build_hold(
     from planc_runtime.engine.hold.statement_runner import StatementRunner
 
     runner = StatementRunner(
-        config, topology, recorder, run.faults, interpreter, statements.waiter, checks.inconclusive
+        config,
+        topology,
+        recorder,
+        run.faults,
+        interpreter,
+        statements.waiter,
+        checks.inconclusive,
+        statements.commands,
     )
     exits, callers = monitoring.exits, requests.callers
     return HoldServer(
