@@ -93,7 +93,7 @@ def test_the_checker_fails_exactly_the_cases_that_the_oracle_cannot_explain():
         truth = Result.PASSED if has_evidence else Result.INCONCLUSIVE
         assert result is (truth if valid else Result.FAILED), (requests, snapshots, rule)
         seen[result] += 1
-    assert min(seen[each] for each in Result) > 200
+    assert min(seen[each] for each in (Result.PASSED, Result.FAILED, Result.INCONCLUSIVE)) > 200
 
 
 @pytest.mark.parametrize(
