@@ -180,6 +180,17 @@ def test_plain_pytest_agrees(starter: Path, planc: Planc) -> None:
         assert text in done.stdout
 
 
+def test_an_unexpected_pass_on_a_worker_gives_its_reason(starter: Path, planc: Planc) -> None:
+    write(starter, "expect one == 1 BUG", "expect one == 1")
+
+    planc("run", "-n", "2")
+
+    reasons = (
+        json.loads(e.read_text())["because"] for e in starter.glob("reports/*/*/*/summary.json")
+    )
+    assert max(reasons).startswith("a check passed, but is marked")
+
+
 def test_each_mark_needs_one_failing_seed(starter: Path, planc: Planc) -> None:
     write(
         starter,

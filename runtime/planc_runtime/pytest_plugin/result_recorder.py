@@ -181,7 +181,7 @@ def _apply(
     if report.when not in _PHASES:
         _record_death(summary, report)
     elif is_call and is_unexpected_pass:
-        set_verdict(summary, Ending.UNEXPECTED_PASS, report.longreprtext)
+        set_verdict(summary, Ending.UNEXPECTED_PASS, _text_of(report))
         summary.reasons.append(Reason(kind=ResultKind.UNEXPECTED_PASS, text=summary.because))
     elif report.failed and not note.is_verdict:
         phase = "" if is_call else f"pytest's {report.when} failed: "
@@ -229,5 +229,7 @@ def _add_error(summary: ScenarioSummary, text: str) -> None:
 def _text_of(report: pytest.TestReport) -> str:
     if text := note_of(report).exception:
         return text
+    if isinstance(report.longrepr, str):
+        return report.longrepr.strip()  # Under xdist, `longreprtext` begins with the worker's name.
     crash = getattr(report.longrepr, "reprcrash", None)
     return str(crash.message if crash else report.longreprtext).strip()
