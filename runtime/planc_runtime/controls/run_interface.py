@@ -15,7 +15,6 @@ from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import Launch, NodeFiles
 from planc_runtime.plan.entities import Service, Workload
 from planc_runtime.plan.location import SourceLocation
@@ -25,7 +24,6 @@ from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.faults import HEALED_BY_START
 
-_NOT_FAULTS = frozenset({"start", "resume"})
 STOPPING_FAULTS = HEALED_BY_START
 """The faults after which a node has to recover its state."""
 
@@ -86,8 +84,4 @@ class Run(Protocol):
 
 def injected_faults(run: Run) -> list[ActiveFault]:
     """Return the faults that have been applied so far, in order."""
-    return [
-        fault
-        for fault in run.faults.all
-        if fault.kind not in _NOT_FAULTS and fault.record.hold is not InjectionStatus.SKIPPED
-    ]
+    return [each for each in run.faults.all if each.is_disturbance]

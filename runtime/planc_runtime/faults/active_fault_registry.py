@@ -59,6 +59,12 @@ class ActiveFault:
     cause: ActiveFault | None = None
     """For a crash that no statement has injected, the fault to which the node responded so."""
 
+    @property
+    def is_disturbance(self) -> bool:
+        """Whether it was applied, and is not a statement that ends another fault."""
+        is_applied = self.record.hold is not InjectionStatus.SKIPPED
+        return is_applied and self.kind not in ("start", "resume")
+
 
 @dataclass(slots=True)
 class ActiveFaults:

@@ -110,7 +110,7 @@ class Job(Record):
     tree: str = ""
     """The git tree of a shard's commit."""
     sources: str = ""
-    """The digest of the file that lists the sources that it tested. Release 0.7 wrote none."""
+    """The digest of the file that lists the sources that it tested. Older jobs have none."""
     reports: str
     """The report directory on the job's host."""
     scenarios: list[str]

@@ -102,11 +102,10 @@ class Recorder:
         self.check_failed(self._config.declaration.location)
         is_real = not traits_of(self._config.options.backend).simulated
         # `xfail` on the scenario excuses only a run that has reached its checks.
-        is_needed = self._config.declaration.xfail and not self._config.options.ignore_xfail
         if (
             is_after_step
             and is_real
-            and not (self.quiet or is_needed)
+            and not (self.quiet or self.is_scenario_marked)
             and (end := self.end_scenario)
         ):
             self.end_scenario = None
@@ -131,6 +130,11 @@ class Recorder:
         """
         line = replace(locate_scenario(self._config.declaration), text="")
         self._record(cause if self.known_bug_at(cause) else None, line, text, verdict, concern)
+
+    @property
+    def is_scenario_marked(self) -> bool:
+        """Whether `xfail` on the whole scenario is in effect."""
+        return bool(self._config.declaration.xfail) and not self._config.options.ignore_xfail
 
     def known_bug_at(self, location: SourceLocation | None) -> str:
         """Return the reason of the mark that excuses a check, or an empty string."""

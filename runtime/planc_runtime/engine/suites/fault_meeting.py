@@ -9,21 +9,13 @@ from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault
 from planc_runtime.history.windows import SETTLE, Intervals
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.actions import Fault
 from planc_vocabulary.faults import FAULTS
-
-_HEALS = frozenset({"start", "resume"})
 
 
 def faults_since(faults: Iterable[ActiveFault], start: float) -> list[ActiveFault]:
     """Return the faults that a block's statements have applied."""
-    return [
-        each
-        for each in faults
-        if each.record.start >= start and each.record.hold is not InjectionStatus.SKIPPED
-        if each.cause is None and each.kind not in _HEALS
-    ]
+    return [e for e in faults if e.is_disturbance and e.cause is None and e.record.start >= start]
 
 
 def use_around(fault: ActiveFault, traffic: Sequence[Traffic]) -> Intervals:

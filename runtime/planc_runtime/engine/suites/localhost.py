@@ -75,14 +75,17 @@ async def _relay(to: Targets, reader: asyncio.StreamReader, writer: asyncio.Stre
     except* OSError:
         # A reset must not look like the end of a complete response.
         for each in writers:
-            with suppress(OSError):
-                linger = struct.pack("ii", 1, 0)
-                each.get_extra_info("socket").setsockopt(
-                    socket.SOL_SOCKET, socket.SO_LINGER, linger
-                )
+            reset_on_close(each)
     finally:
         for each in writers:
             each.close()
+
+
+def reset_on_close(writer: asyncio.StreamWriter) -> None:
+    # A connection that TLS has closed has no socket.
+    with suppress(OSError, AttributeError):
+        linger = struct.pack("ii", 1, 0)
+        writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, linger)
 
 
 async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

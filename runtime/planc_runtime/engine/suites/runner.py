@@ -191,9 +191,7 @@ class SuiteRunner:
 
     @property
     def _is_known_bug(self) -> bool:
-        config = self.command.config
-        is_marked = config.declaration.xfail and not config.options.ignore_xfail
-        return bool(is_marked or self.recorder.known_bug_at(self.location))
+        return self.recorder.is_scenario_marked or bool(self.recorder.known_bug_at(self.location))
 
     def overlooks_errors(self, execution: Execution) -> bool:
         return doubts.overlooks_errors(execution, self.history, self.faults.all)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import re
-import socket
-import struct
 from collections.abc import Callable
 from contextlib import closing, suppress
 from dataclasses import dataclass
+
+from planc_runtime.engine.suites.localhost import reset_on_close
 
 _REQUEST_LINE = re.compile(rb"[A-Z]+ \S+ HTTP/1\.[01]\r?\n")
 _BODY = b'{"error": "planc checks that the test command can fail"}'
@@ -60,10 +60,7 @@ class StubConnection:
                 pass
 
     def reset(self) -> None:
-        # A connection that TLS has closed has no socket.
-        with suppress(OSError, AttributeError):
-            linger, connection = struct.pack("ii", 1, 0), self.writer.get_extra_info("socket")
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, linger)
+        reset_on_close(self.writer)
         self.writer.transport.abort()
 
     async def _copy_answers(self, from_node: asyncio.StreamReader) -> None:
