@@ -1,0 +1,1 @@
+"""The learning of repeatable writes, and of their checks, from a recording."""

@@ -1,0 +1,1 @@
+"""The sources of the traffic from which `planc init` learns."""

@@ -1,0 +1,65 @@
+"""A recording: the requests that an application got, each with its response."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+Headers = tuple[tuple[str, str], ...]
+"""Names in lower case, with their values. A name can occur several times."""
+GRPC = "GRPC"
+"""The method of a gRPC call. Its target is `SERVICE.METHOD`, and its messages are JSON."""
+
+
+@dataclass(frozen=True)
+class Door:
+    """A port through which requests enter the system."""
+
+    service: str
+    port: int
+    host: str = "localhost"
+    """The Host header. Many servers accept only the name under which their port is published."""
+
+
+@dataclass(frozen=True)
+class SentRequest:
+    method: str
+    target: str
+    """The path and the query, percent-encoded."""
+    headers: Headers = ()
+    body: bytes = b""
+    """The body without its content encoding."""
+
+
+@dataclass(frozen=True)
+class Answer:
+    status: int
+    """0 if there was no complete response."""
+    headers: Headers = ()
+    text: str | None = ""
+    """The decoded body, or None if the recording lacks it."""
+
+
+@dataclass(frozen=True)
+class Exchange:
+    """One request. A redirect that was followed is an exchange of its own."""
+
+    door: Door
+    request: SentRequest
+    answer: Answer
+    name: str = ""
+    """The application's own name for the operation, such as an `operationId` in snake case."""
+
+
+@dataclass
+class Recording:
+    source: str
+    """Where it comes from, as a phrase such as "session.har"."""
+    exchanges: list[Exchange] = field(default_factory=list)
+    """In the order in which they began, without assets, streams and other hosts."""
+    notes: list[str] = field(default_factory=list)
+    """One sentence for each thing that the source lacks, or that was left out."""
+
+
+def header(headers: Headers, name: str) -> str:
+    """Return the first value of a header, or an empty string."""
+    return next((value for key, value in headers if key == name), "")

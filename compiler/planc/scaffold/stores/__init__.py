@@ -1,0 +1,1 @@
+"""The search for the places in which the databases of a system keep a write."""
