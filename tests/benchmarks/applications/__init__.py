@@ -1,0 +1,1 @@
+"""Real applications on which `planc init` learns from a recording. README.md gives the method."""

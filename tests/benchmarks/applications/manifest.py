@@ -1,0 +1,59 @@
+"""The applications of the corpus, as their folders describe them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+import yaml
+
+Registry = Literal["pypi", "npm", "debian"]
+STACKS = Path(__file__).absolute().parent / "stacks"
+
+
+@dataclass(frozen=True)
+class Application:
+    """The content of `application.yaml`, and the folder of that file."""
+
+    folder: Path
+    registry: Registry
+    packages: list[str]
+    """With their versions, in the registry's notation."""
+    writes: list[str]
+    """What the recording changes, apart from signing up and logging in."""
+
+    @property
+    def name(self) -> str:
+        return self.folder.name
+
+    @property
+    def image(self) -> str:
+        return f"planc.invalid/{self.name}"
+
+    @property
+    def images(self) -> list[str]:
+        """Return the images of all its services."""
+        services = yaml.safe_load((self.folder / "compose.yaml").read_text())["services"]
+        return sorted({service["image"] for service in services.values()})
+
+
+@dataclass(frozen=True)
+class Variant:
+    """An application as it was published, or with the planted bug in `bugs/BUG`."""
+
+    application: Application
+    bug: str | None = None
+
+    @property
+    def name(self) -> str:
+        return "+".join(filter(None, (self.application.name, self.bug)))
+
+
+def load_variants() -> dict[str, Variant]:
+    variants = []
+    for path in sorted(STACKS.glob("*/application.yaml")):
+        application = Application(path.parent, **yaml.safe_load(path.read_text()))
+        bugs = sorted(each.name for each in path.parent.glob("bugs/*"))
+        variants += [Variant(application, bug) for bug in (None, *bugs)]
+    return {each.name: each for each in variants}

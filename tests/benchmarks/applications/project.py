@@ -1,0 +1,27 @@
+"""A copy of a stack in which planc can be used as a team would use it."""
+
+from __future__ import annotations
+
+import shlex
+import shutil
+import sys
+from pathlib import Path
+
+from .images import CACHE, provide_images
+from .manifest import Variant
+
+VARIABLES = {"APP_PASSWORD": "lantern-Orbit-4817"}
+"""A stack seeds its account with this password, and its recording logs in with it."""
+RECORDING = shlex.join([sys.executable, "recording.py"])
+_NOT_OF_THE_PROJECT = ("application.yaml", "constraints.txt", "bugs", "__pycache__")
+
+
+def prepare(variant: Variant, folder: Path, cache: Path = CACHE) -> Path:
+    """Provide the images, and return a new project in which `RECORDING` runs."""
+    provide_images(variant.application, cache)
+    source, project = variant.application.folder, folder / variant.name.replace("+", "-")
+    shutil.copytree(source, project, ignore=shutil.ignore_patterns(*_NOT_OF_THE_PROJECT))
+    shutil.copy(Path(__file__).with_name("visitor.py"), project)
+    if variant.bug:
+        shutil.copytree(source / "bugs" / variant.bug, project, dirs_exist_ok=True)
+    return project
