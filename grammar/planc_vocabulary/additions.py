@@ -130,7 +130,7 @@ ADDITIONS = (
     ),
     Addition(
         Added.LOGIN,
-        "the `auth call` of each connection, and another when its session is rejected",
+        "the `auth call` of each connection or of all, and another when its session is rejected",
         lambda _, s: s.has_login,
     ),
     Addition(

@@ -333,6 +333,7 @@ module.exports = grammar({
       $.setting_lease,
       $.setting_cookies,
       $.client_token,
+      $.client_token_once,
       $.client_tls,
     ),
 
@@ -352,7 +353,7 @@ module.exports = grammar({
 
     setting_route: $ => seq('route', $.name),
 
-    setting_header: $ => seq('header', $.header_name, $.text),
+    setting_header: $ => seq('header', $.header_name, $._header_value),
 
     setting_auth: $ => seq('auth', $.text, $.text),
 
@@ -365,6 +366,8 @@ module.exports = grammar({
     setting_cookies: $ => 'cookies',
 
     client_token: $ => seq('auth', 'call', $.plain, '(', optional($.arguments), ')'),
+
+    client_token_once: $ => seq('auth', 'once', 'call', $.plain, '(', optional($.arguments), ')'),
 
     client_tls: $ => seq('tls', optional($.number), optional(seq('as', $.text)), optional($.name)),
 
@@ -406,11 +409,11 @@ module.exports = grammar({
     ),
 
     _grpc_option: $ => choice(
-      $.option_header,
+      alias($._option_header_grpc_option, $.option_header),
       $.option_until,
     ),
 
-    option_header: $ => seq('header', $.header_name, $.text),
+    _option_header_grpc_option: $ => seq('header', $.header_name, $.text),
 
     option_until: $ => seq('until', $._expr),
 
@@ -563,7 +566,7 @@ module.exports = grammar({
     _reply_option: $ => choice(
       $.option_json,
       $.option_text,
-      $.option_header,
+      alias($._option_header_grpc_option, $.option_header),
       $.option_after,
       $.option_cut,
     ),
@@ -818,13 +821,15 @@ module.exports = grammar({
     exec_call: $ => seq('exec', $.text, 'on', $.targets),
 
     _http_option: $ => choice(
-      $.option_header,
+      alias($._option_header_http_option, $.option_header),
       $.option_json,
       $.option_body,
       $.option_form,
       $.option_multipart,
       $.option_timeout,
     ),
+
+    _option_header_http_option: $ => seq('header', $.header_name, $._header_value),
 
     option_form: $ => seq('form', $._expr),
 
@@ -836,6 +841,13 @@ module.exports = grammar({
       $.text,
       $.id,
     ),
+
+    _header_value: $ => choice(
+      $.text,
+      $.header_call,
+    ),
+
+    header_call: $ => seq($.name, '(', optional($.arguments), ')'),
 
     _observed: $ => choice(
       $._expr,

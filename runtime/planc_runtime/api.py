@@ -89,6 +89,7 @@ from planc_runtime.plan.compound_expr import (
     items,
     matches,
     negate,
+    or_else,
     or_none,
     record,
     text,
@@ -228,6 +229,7 @@ from planc_runtime.plan.node_targets import (
     spares,
     zone,
 )
+from planc_runtime.plan.page_functions import captures, cookie, form_field
 from planc_runtime.plan.project_root import project
 from planc_runtime.plan.quantity_and_sql_helpers import param, quantity, sql
 from planc_runtime.plan.requests import (
@@ -315,6 +317,7 @@ __all__ = [
     "binary",
     "both",
     "bridge",
+    "captures",
     "cases",
     "changed",
     "children",
@@ -325,6 +328,7 @@ __all__ = [
     "connections",
     "container",
     "contains",
+    "cookie",
     "corrupt",
     "corrupt_messages",
     "count",
@@ -378,6 +382,7 @@ __all__ = [
     "for_good",
     "for_values",
     "form_body",
+    "form_field",
     "generated",
     "goodput",
     "group",
@@ -449,6 +454,7 @@ __all__ = [
     "open_files_of",
     "operation",
     "operations_of",
+    "or_else",
     "or_none",
     "others",
     "outside_faults",

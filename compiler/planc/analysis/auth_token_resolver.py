@@ -16,7 +16,7 @@ _AUTHORIZATION = "authorization"
 def client_token(
     body: SettingsBlock, calls: CallResolver, scope: Scope, over: str, *, cookies: bool = False
 ) -> m.ClientCall | None:
-    """Resolve `auth call CLIENT.OPERATION(...)`."""
+    """Resolve `auth [once] call CLIENT.OPERATION(...)`."""
     node = body.only(n.ClientToken, "auth call")
     if node is None:
         return None
@@ -40,9 +40,10 @@ def client_token(
         if isinstance(login_client, m.Client)
         else None
     )
-    if called is not None and called.calls:
+    if called is not None and called.calls and not node.once:
         message = f"`{called.name}` is a flow, but `auth call` sends a single request"
-        calls.problems.report("bad-flow", node.span, message, help="log in at the start of a flow")
+        calls.problems.report("bad-flow", node.span, message, help="write `auth once call`")
+    cookies = cookies or (node.once and shares_cookies(resolved, calls))
     if resolved is not None and calls.returns_nothing(resolved) and not cookies:
         calls.problems.report(
             "no-token",
@@ -53,9 +54,23 @@ def client_token(
     return resolved
 
 
-def with_token(scope: Scope) -> Scope:
-    """Return the scope of the headers of a client that has a token."""
-    return scope.inner({"token": Local("word", "text")})
+def shares_cookies(login: m.ClientCall | None, calls: CallResolver) -> bool:
+    """Return whether the client of a login has `cookies`, which `auth once call` passes on."""
+    client = calls.resolver.names.model(login.client.key) if login else None
+    return isinstance(client, m.Client) and client.cookies
+
+
+def with_token(scope: Scope, *, once: bool) -> Scope:
+    """Add the token to a scope, unless a parameter has its name. A shared one may be a record."""
+    if scope.find("token") is not None:
+        return scope
+    return scope.inner({"token": Local("word", "any" if once else "text")})
+
+
+def uses_token(headers: Headers, operations: tuple[m.Operation, ...]) -> bool:
+    """Return whether a client sends the token itself."""
+    requests = tuple(each.action for each in operations if not isinstance(each.action, m.Flow))
+    return _references_token((headers, requests))
 
 
 def headers_with(token: m.ClientCall | None, headers: Headers) -> Headers:
@@ -71,7 +86,7 @@ def headers_with(token: m.ClientCall | None, headers: Headers) -> Headers:
     )
 
 
-def _references_token(value: m.Expression) -> bool:
+def _references_token(value: object) -> bool:
     return any(
         isinstance(part, m.Reference) and part.means == "word" and part.name == "token"
         for part in m.walk(value)

@@ -6,6 +6,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scenario_dependencies import OTHERS
@@ -16,7 +17,7 @@ from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS, FunctionDefinition
-from planc.vocabulary.functions import SCHEMA_FILE
+from planc.vocabulary.functions import COOKIE, SCHEMA_FILE
 
 _REQUIRED_ROLES = {
     "leader": ("leader",),
@@ -44,6 +45,18 @@ class FunctionResolver:
         if name == SCHEMA_FILE:
             return schema_file(self.resolver, node)
         arguments = self.arguments(node, word, scope)
+        if name == "captures":
+            check_pattern(self.resolver, arguments[1], node.arguments[1])
+        if name == COOKIE and not (
+            scope.is_incomplete() or any(e.has_cookies for e in scope.chain())
+        ):
+            self.problems.report(
+                "foreign-setting",
+                node.span,
+                "`cookie` applies only to the requests and headers of a client over http that has "
+                "the setting `cookies`",
+                help='add `cookies` to the client, or read `headers["set-cookie"]` of a response',
+            )
         self.check_roles(node, name, arguments)
         self.check_by(node, word, arguments)
         return m.Apply(

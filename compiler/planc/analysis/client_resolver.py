@@ -7,14 +7,20 @@ from typing import Any
 
 from planc import model as m
 from planc.analysis import sql_client_resolver
-from planc.analysis.auth_token_resolver import client_token, headers_with, with_token
+from planc.analysis.auth_token_resolver import (
+    client_token,
+    headers_with,
+    shares_cookies,
+    uses_token,
+    with_token,
+)
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.dialogue_resolver import dialogue
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.flow_resolver import flow
 from planc.analysis.http_status_resolver import declared_statuses
 from planc.analysis.operation_checks import check_verbs_and_roles
-from planc.analysis.operation_role_inference import infer_semantics, shape
+from planc.analysis.operation_role_inference import infer_semantics, shape, unique_parameters
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.outcome_override_checks import check_overrides
 from planc.analysis.protocols import module_for
@@ -60,6 +66,8 @@ class _ClientResolver:
         )
         self.protocol = get_protocol(node.protocol, node.reference)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.unknown_protocol)
+        self.logs_in_once = any(each.once for each in self.body.every(n.ClientToken))
+        self.has_jar = False
 
     def model(self) -> m.Client:
         node = self.node
@@ -67,8 +75,11 @@ class _ClientResolver:
         statuses = declared_statuses(self.body, node)
         cookies = self.cookies()
         token = client_token(self.body, self.calls, self.scope, node.protocol, cookies=cookies)
+        cookies = cookies or (self.logs_in_once and shares_cookies(token, self.calls))
+        self.has_jar = cookies and node.protocol == "http"
         sent_token = None if token and self.calls.returns_nothing(token) and cookies else token
         operations = self.operations()
+        headers = (*self.headers(sent_token), *self.basic())
         return m.Client(
             span=node.span,
             key=self.symbol.key,
@@ -87,9 +98,13 @@ class _ClientResolver:
             lease=self.lease(operations),
             timeout=self.timeout(),
             route=self.route(),
-            headers=headers_with(sent_token, (*self.headers(sent_token), *self.basic())),
+            headers=headers if self.logs_in_once else headers_with(sent_token, headers),
             cookies=cookies,
             token=token,
+            logs_in_once=self.logs_in_once,
+            sends_bearer=bool(
+                self.logs_in_once and sent_token and not uses_token(headers, operations)
+            ),
             tls=client_tls(self.body, self.scope),
             **self.of_sql(),
         )
@@ -131,7 +146,13 @@ class _ClientResolver:
             for name, value in pairs
             if isinstance(name, n.Text) and isinstance(value, n.Text)
         )
-        return self.calls.headers(texts, with_token(self.scope) if token else self.scope)
+        return self.calls.headers(texts, self.request_scope(self.scope, has_token=bool(token)))
+
+    def request_scope(self, scope: Scope, *, has_token: bool) -> Scope:
+        """Add what a header or a request can use besides the parameters."""
+        inner = (with_token(scope, once=self.logs_in_once) if has_token else scope).inner()
+        inner.has_cookies = self.has_jar
+        return inner
 
     def basic(self) -> tuple[tuple[m.Expression, m.Expression], ...]:
         """Convert `auth USER PASSWORD` to an HTTP Basic authorization header (RFC 7617)."""
@@ -210,7 +231,8 @@ class _ClientResolver:
         ]
         semantics = infer_semantics(shapes)
         return tuple(
-            each.changed(means=str(means)) for each, means in zip(resolved, semantics, strict=True)
+            each.changed(means=str(means), unique=unique_parameters(line, means, lines))
+            for each, line, means in zip(resolved, lines, semantics, strict=True)
         )
 
     def operation(self, line: n.Operation) -> m.Operation:
@@ -225,7 +247,7 @@ class _ClientResolver:
         else:
             response_scope = self.response_scope(scope)
             scope = with_words(scope, ("resume",)) if line.resume else scope
-            action = self.action(line, scope)
+            action = self.action(line, self.request_scope(scope, has_token=self.logs_in_once))
         self.check_stream_options(line)
         position, start = (line.resume.position, line.resume.start) if line.resume else (None, None)
         return m.Operation(

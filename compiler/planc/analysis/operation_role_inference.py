@@ -76,6 +76,21 @@ def infer_semantics(shapes: Sequence[OperationShape]) -> list[Meaning]:
     return [Meaning(s.verb, tuple(s.roles[name] for name in s.parameters)) for s in shapes]
 
 
+def unique_parameters(
+    line: n.Operation, meaning: Meaning, client: Sequence[n.Operation]
+) -> tuple[str, ...]:
+    """Return the parameters that only their written role keeps from being linked by name.
+
+    A workload passes the `payment` of `pay` on to `refund`, but `number n` promises a new value.
+    """
+    shared = {each.id for other in client if other is not line for each in other.parameters}
+    return tuple(
+        name.id
+        for name, role in zip(line.parameters, line.roles, strict=True)
+        if meaning.verb not in VERBS and role and role.id in VALUES and name.id in shared
+    )
+
+
 # --- the key ------------------------------------------------------------------------------------
 
 

@@ -77,10 +77,18 @@ def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression
 
 
 def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
-    """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
+    """Resolve `a and b`, `a or b`, or `x or none` and `x or "TEXT"`, which replace a missing x."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = resolver.analyse(node.left, scope)
         return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
+    if node.op == "or" and isinstance(node.right, n.Text):
+        value, default = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
+        # In `x == "a" or "b"`, the text is a mistake for a second comparison.
+        if value.type != "bool":
+            kind = "text" if value.type == "text" else "any"
+            return m.Operator(span=node.span, type=kind, op="or_else", operands=(value, default))
+        condition(resolver, node.right, scope, "each side of `or`")
+        return resolver.placeholder(node.span)
     sides = (node.left, node.right)
     resolved = tuple(
         condition(resolver, side, scope, f"each side of `{node.op}`") for side in sides

@@ -53,6 +53,8 @@ class Scope:
     has_sides: bool = False
     """Whether this is a fault with several sides, in which `others` is a keyword."""
     in_after_ready: bool = False
+    has_cookies: bool = False
+    """Whether this is a request or a header of an HTTP client with `cookies`."""
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)

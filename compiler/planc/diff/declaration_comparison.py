@@ -429,6 +429,7 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
         )
     for field in ("over", "port", "python", "program", "isolation", "token", "tls", "cookies"):
         compare_attribute(differ, "client", f"`{field}` of {name}", old, new, field)
+    compare_attribute(differ, "client", f"`auth once` of {name}", old, new, "logs_in_once")
     absent = client_comparison.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
     compare_attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,
               client_comparison.NOT_CHECKED)  # fmt: skip

@@ -234,14 +234,19 @@ class Declarations:
         args += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
         args += self.pairs("connect", node.connect)
         args += self.exprs.options(isolation=node.isolation)
-        args += [keyword("token", self.token(node.token))] if node.token else []
+        args += [keyword("token", self.token(node, node.token))] if node.token else []
         args += [keyword("tls", self.tls(node.tls))] if node.tls else []
         args += [constant("cookies", True)] if node.cookies else []
         return args
 
-    def token(self, node: m.ClientCall) -> Call:
+    def token(self, client: m.Client, node: m.ClientCall) -> Call:
         arguments = [self.exprs.lower(each) for each in node.arguments]
-        return planc("token", self.exprs.lower(node.client), Constant(node.operation), *arguments)
+        flags = constants(
+            {"once": client.logs_in_once or None, "bearer": client.sends_bearer or None}
+        )
+        return planc(
+            "token", self.exprs.lower(node.client), Constant(node.operation), *arguments, *flags
+        )
 
     def tls(self, node: m.ClientTls) -> Call:
         options = constants({"version": node.version, "shows": node.shows})
@@ -265,6 +270,7 @@ class Declarations:
                 only_when=node.only_when, resume=node.resume, resume_from=node.resume_from
             ),
             *self.list_argument("dialogue", [dialogue_step(self.exprs, e) for e in node.dialogue]),
+            *([keyword("unique", strings(node.unique))] if node.unique else []),
         )
 
     def needs_explicit_semantics(self, node: m.Operation) -> bool:

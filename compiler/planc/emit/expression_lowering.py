@@ -55,6 +55,7 @@ _FUNCTIONS = {
     "contains": "contains",
     "matches": "matches",
     "or_none": "or_none",
+    "or_else": "or_else",
 }
 _MIRRORED = {"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 _NODE_FIELD_FUNCTIONS = {"status": "status_of", "log": "log_of"}

@@ -268,6 +268,8 @@ class Operation(Item):
     resume: Expression | None = None
     resume_from: Expression | None = None
     dialogue: tuple[DialogueStep, ...] = ()
+    unique: tuple[str, ...] = ()
+    """The parameters that never get the value that another operation had under the same name."""
 
     @property
     def calls(self) -> tuple[str, ...]:
@@ -305,6 +307,10 @@ class Client(Declaration):
     isolation: Expression | None = None
     token: ClientCall | None = None
     """The call that obtains the token that is sent with every request."""
+    logs_in_once: bool = False
+    """Whether all connections share that call's session."""
+    sends_bearer: bool = False
+    """Whether a shared token becomes an Authorization header, if it turns out to be a string."""
     tls: ClientTls | None = None
     cookies: bool = False
     program: ExecCall | None = None

@@ -88,7 +88,7 @@ class Apply(TypedExpression):
 
 
 class Operator(TypedExpression):
-    """`op` is + - * / == != < <= > >= and or not negate in contains matches or_none."""
+    """`op` is + - * / == != < <= > >= and or not negate in contains matches or_none or_else."""
 
     kind: Literal["operator"] = "operator"
     op: str

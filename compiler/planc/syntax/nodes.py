@@ -955,6 +955,7 @@ class ClientToken(Node):
     """`auth call session.enter("alice", "secret")`."""
 
     call: ClientCall
+    once: bool = False
 
 
 class Client(Node):

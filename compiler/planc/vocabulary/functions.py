@@ -44,6 +44,8 @@ def _function(
 SCHEMA_FILE = "schema_file"
 """The function that the compiler evaluates. The generated module contains its result."""
 
+COOKIE = "cookie"
+
 FUNCTIONS: dict[str, FunctionDefinition] = {
     function.name: function
     for function in (
@@ -78,6 +80,9 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("json", "text", "any"),
         _function(SCHEMA_FILE, "text", "record", variadic=True),
         _function("text", "any", "text"),
+        _function("captures", "any text", "list"),
+        _function("form_field", "text text", "text"),
+        _function(COOKIE, "text", "text", needs="world"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),
         _function("ready", "nodes", "bool", needs="world", fetches=True),

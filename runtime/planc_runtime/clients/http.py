@@ -13,7 +13,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, cast
 
-from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.http_body import fields_of, lossy_fields, scan_json
 from planc_runtime.clients.http_cookies import NODES, CookieJar
 from planc_runtime.clients.http_encoder import RequestEncoder
@@ -51,6 +51,8 @@ from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.page_functions import COOKIE_JAR
+from planc_runtime.plan.scope import Missing
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 
@@ -90,8 +92,8 @@ class HttpTransport:
         """
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        request = self._request(operation, scope)
-        applied = self.applied = False
+        applied = self.applied = self.sent = False
+        request, location = self._request(operation, scope), None
         for hops in itertools.count():
             self.sent = applied
             try:
@@ -101,6 +103,11 @@ class HttpTransport:
                     raise NoResponse(str(error)) from error
                 raise
             fields = fields_of(response)
+            if (location := response.headers.get("location", location)) is not None:
+                fields["headers"]["location"] = location
+            if self._spec.screen and (reason := self._spec.screen(request, response)):
+                reply = Reply(Outcome.UNKNOWN, None, reason, None, fields, ReplyClass.ERROR)
+                break
             outcome = outcome_of_response(self._spec, operation, response.status)
             reply = self._build_reply(operation, outcome, scope, response, fields)
             if (
@@ -141,7 +148,12 @@ class HttpTransport:
         ):
             return self._cached_request[2]
         assert operation.build is not None
-        request = operation.build(scope)
+        try:
+            request = operation.build(
+                scope if self._jar is None else {**scope, COOKIE_JAR: self._jar}
+            )
+        except Missing as missing:
+            raise Unsendable(missing.message) from None
         assert isinstance(request, HttpRequest)
         template = operation.template
         if template is not None and set(template.varies) <= set(operation.parameters):
@@ -163,7 +175,7 @@ class HttpTransport:
 
     def compiled(self, operation: OperationSpec) -> CompiledOperation | None:
         """See `FastPathTransport`."""
-        if operation.template is None:
+        if operation.template is None or self._spec.screen is not None:
             return None
         requests = self._requests.compiled(operation.template, operation.parameters)
         if requests is not None and self._jar is not None:
@@ -300,7 +312,7 @@ class HttpTransport:
         self, operation: OperationSpec, scope: Scope, status: int, reply: Reply
     ) -> str | None:
         """Return the error of a 404 or 410 that can be neither an absent key nor a rejection."""
-        method = None if operation.verb in VERBS else self._request(operation, scope).method
+        method = None if operation.verb in VERBS else self._method(operation, scope)
         is_write = not can_be_absent(operation.verb, method)
         if isinstance(reply, DeclaredReply):
             return f"{status}, {CALLED_FAILED}" if is_write else None
@@ -311,6 +323,12 @@ class HttpTransport:
         if operation.absent_when is not None:
             return f"{status}, which the client does not call absent"
         return f"{status} to {method}" if is_write and method else None
+
+    def _method(self, operation: OperationSpec, scope: Scope) -> str | None:
+        try:
+            return self._request(operation, scope).method
+        except Unsendable:  # The response has removed a cookie that the request used.
+            return None
 
     def resume(self, result: HttpResponse | Exception) -> None:
         """See `FastPathTransport`."""

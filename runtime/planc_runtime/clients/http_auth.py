@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected
+from planc_runtime.clients.exchange_text import content_of
 from planc_runtime.clients.login_session import Session, stated_lifetime
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streams import MessageStream
@@ -19,6 +20,7 @@ from planc_runtime.clients.transport import RedirectingTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.plan.excerpts import excerpt
 from planc_vocabulary.additions import Added
 
 UNAUTHORIZED, FORBIDDEN = 401, 403
@@ -199,7 +201,12 @@ class TokenAuthTransport:
             return (
                 f"{name} returned no text" if self._login.needs_token else f"{name} set no cookie"
             )
-        message = " ".join(str(reply.fields.get("text", "")).split())[:_MAX_QUOTED]
-        return f"{name} ended {reply.outcome.value}: {reply.error}" + (
-            f", {message}" if message else ""
-        )
+        return failure_reason(name, reply)
+
+
+def failure_reason(name: str, reply: Reply) -> str:
+    """Describe the reply of a login that was not ok."""
+    message = excerpt(content_of(reply.fields))[:_MAX_QUOTED]
+    return f"{name} ended {reply.outcome.value}: {reply.error}" + (
+        f", {message}" if message else ""
+    )

@@ -41,11 +41,29 @@ class CookieJar:
         self._cookies: dict[tuple[str, str, str], _Cookie] = {}
         """The cookies by domain, path and name, oldest first."""
         self._expires = inf
+        self._login: CookieJar | None = None
         self._for_every_request: bytes | None = b""
         """The header line for the nodes, unless it depends on the path or on TLS."""
 
     def __len__(self) -> int:
         return len(self._cookies)
+
+    def start_from(self, login: CookieJar) -> None:
+        """Replace the cookies with a copy of a login's, unless the jar began with those."""
+        if self._login is not login:
+            self._login, self._cookies = login, dict(login._cookies)
+            self._refresh()
+
+    def values(self) -> list[str]:
+        return [each.value for each in self._cookies.values()]
+
+    def value_of(self, name: str) -> str | None:
+        """Return the value of the newest cookie of the nodes with a name, whatever its path."""
+        self._expire()
+        cookies = reversed(self._cookies.items())
+        return next(
+            (c.value for (host, _, own), c in cookies if (host, own) == (NODES, name)), None
+        )
 
     def store(self, headers: Mapping[str, str], target: str, host: str = NODES) -> None:
         """Store the cookies that the response to a request target sets."""

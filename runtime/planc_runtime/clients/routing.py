@@ -28,6 +28,7 @@ from planc_runtime.clients.transport import (
     ShardedTransport,
     SlowStartingTransport,
     Transport,
+    WaitingTransport,
 )
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -76,6 +77,7 @@ class RoutedConnection:
         self._ask: Callable[[Endpoint, OperationSpec, Scope], Awaitable[Reply]] = transport.ask
         if spec.hang_ups is not None:
             self._fast_path, self._ask = None, partial(spec.hang_ups.ask, transport)
+        self._waiting = transport if isinstance(transport, WaitingTransport) else None
         self._permanent = False
         """True if the last refusal was permanent."""
         self._chosen = False
@@ -216,7 +218,9 @@ class RoutedConnection:
     ) -> tuple[Reply, bool]:
         """Send to one node. Return the reply, and whether a retry on another node is safe."""
         try:
-            async with asyncio.timeout(max(0.0, deadline - self._clock())):
+            async with asyncio.timeout(max(0.0, deadline - self._clock())) as limit:
+                if self._waiting is not None:
+                    self._waiting.limit_next(limit)
                 reply = await self._ask(endpoint, operation_spec, scope)
         except TimeoutError:
             reply, can_retry = (

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from planc_runtime.clients.flow_steps import FlowSpec
     from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_cookies import CookieJar
+    from planc_runtime.clients.http_parser import HttpResponse
     from planc_runtime.faults.reply_cuts import ReplyCuts
 
 Scope = Mapping[str, Any]
@@ -274,6 +275,8 @@ class ClientSpec:
     cookies: bool = False
     jar: CookieJar | None = None
     """The cookies of one logical client. With `cookies`, a connection creates it if needed."""
+    screen: Callable[[HttpRequest, HttpResponse], str | None] | None = None
+    """Sees each HTTP response first. If it returns an error, the operation ends as unknown."""
     added: Counter[Added] = field(default_factory=Counter, compare=False)
     """The counter of the logins and resent requests, which all clients of a run share."""
     errors: ErrorSamples | None = field(default=None, compare=False)

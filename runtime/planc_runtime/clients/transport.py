@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from typing import Any, Protocol, runtime_checkable
 
@@ -56,6 +57,14 @@ class SlowStartingTransport(PreparableTransport, Protocol):
     """A transport whose first setup may take longer than an operation, as that of a program."""
 
     start_timeout: float
+
+
+@runtime_checkable
+class WaitingTransport(Protocol):
+    """A transport that may stop the clock of an operation, while it waits for a shared login."""
+
+    def limit_next(self, limit: asyncio.Timeout) -> None:
+        """Receive the timeout of the next `ask`."""
 
 
 @runtime_checkable

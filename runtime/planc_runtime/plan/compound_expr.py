@@ -104,6 +104,23 @@ class OrNone(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class OrElse(OrNone):
+    """`x or "TEXT"`: evaluates to the text if `x` is missing or none."""
+
+    default: Any
+
+    def value(self, scope: Scope) -> Any:
+        found = OrNone.value(self, scope)
+        return value_of(self.default, scope) if found is None else found
+
+    def describe(self) -> str:
+        return f"({describe(self.inner)} or {describe(self.default)})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.inner, self.default)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class IfElse(Expr):
     """`if C then A else B`."""
 
@@ -303,6 +320,11 @@ def matches(value: Any, pattern: Any) -> Expr:
 def or_none(inner: Any) -> Expr:
     """Build `inner or none`."""
     return OrNone(inner)
+
+
+def or_else(inner: Any, default: Any) -> Expr:
+    """Build `inner or "default"`."""
+    return OrElse(inner, default)
 
 
 def if_else(condition: Any, then: Any, otherwise: Any) -> Expr:

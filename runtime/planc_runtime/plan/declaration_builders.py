@@ -260,6 +260,7 @@ def operation(
     resume: Any = None,
     resume_from: Any = None,
     dialogue: Sequence[DialogueStep] = (),
+    unique: Sequence[str] = (),
 ) -> Operation:
     """Declare one operation of a client.
 
@@ -279,6 +280,7 @@ def operation(
         resume,
         resume_from,
         tuple(dialogue),
+        tuple(unique),
     )
 
 
@@ -340,9 +342,11 @@ def tls(name: Any = None, version: str | None = None, shows: str | None = None) 
     return ClientTls(name, version, shows)
 
 
-def token(client: Client, operation: str, *arguments: Any) -> Token:
+def token(
+    client: Client, operation: str, *arguments: Any, once: bool = False, bearer: bool = False
+) -> Token:
     """Declare the operation that returns an authentication token for another client."""
-    return Token(client, operation, arguments)
+    return Token(client, operation, arguments, once, bearer)
 
 
 def ramp(start: Any, end: Any, over: Any) -> Ramp:

@@ -221,6 +221,8 @@ class Operation:
     resume: Any = None
     resume_from: Any = None
     dialogue: tuple[DialogueStep, ...] = ()
+    unique: tuple[str, ...] = ()
+    """The parameters that never get the value that another operation had under the same name."""
 
     @property
     def meaning(self) -> Meaning:
@@ -245,6 +247,10 @@ class Token:
     client: Client
     operation: str
     arguments: tuple[Any, ...] = ()
+    once: bool = False
+    """True if all connections of the scenario share one login."""
+    bearer: bool = False
+    """True if a shared token that is a string is sent as `Authorization: Bearer`."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -7,8 +7,11 @@ from __future__ import annotations
 
 import base64
 import os
-from collections.abc import Iterator
+import re
+from collections import deque
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.expr import Expr
@@ -16,6 +19,9 @@ from planc_runtime.plan.scope import Scope
 
 _MIN_SECRET_LENGTH = 4
 _MIN_ENCODED_LENGTH = 8
+_CREDENTIAL = re.compile(r"(?=.*[0-9A-Z])(?=.*[A-Za-z])\S{16,4096}")
+_of_sessions: deque[str] = deque(maxlen=256)
+"""The latest credentials that logins have obtained. Older ones have been rejected since."""
 _named: set[str] = set()
 """The variables that plans refer to. They are noted when an expression is built, because another
 process, such as a worker of a load, may be the only one to evaluate it."""
@@ -44,8 +50,20 @@ def env(name: str) -> Expr:
     return EnvironmentVariable(name)
 
 
+def keep_secret(given: Any) -> None:
+    """Redact the strings in a login's token or cookies that look like credentials."""
+    if isinstance(given, Mapping):
+        keep_secret(list(given.values()))
+    elif isinstance(given, list):
+        for each in given:
+            keep_secret(each)
+    elif isinstance(given, str) and _CREDENTIAL.fullmatch(given) and given not in _of_sessions:
+        _of_sessions.append(given)
+
+
 def secret_values() -> Iterator[str]:
-    """Yield the values of the variables that the plans of this process refer to."""
+    """Yield the values of the variables that this process's plans refer to, and of sessions."""
+    yield from tuple(_of_sessions)
     for value in map(_read, tuple(_named)):
         if len(value) >= _MIN_SECRET_LENGTH:
             yield value

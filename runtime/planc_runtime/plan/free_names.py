@@ -13,13 +13,14 @@ from planc_runtime.plan.compound_expr import (
     IfElse,
     Items,
     Negate,
+    OrElse,
     OrNone,
     Record,
     Text,
 )
 from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, Var
 
-_OPERATORS = (Binary, Both, Either, Field, IfElse, Negate, OrNone, Text)
+_OPERATORS = (Binary, Both, Either, Field, IfElse, Negate, OrElse, OrNone, Text)
 
 
 def free_names(thing: Any, *, calls: bool = True) -> frozenset[str] | None:

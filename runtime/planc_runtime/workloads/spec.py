@@ -94,6 +94,8 @@ class OperationShape:
     """None means that the semantics are inferred from the names."""
     requests: tuple[OperationShape, ...] = ()
     """The operations that it calls if it is a flow."""
+    unique: tuple[str, ...] = ()
+    """The parameters that never get the value that another operation had under the same name."""
 
     @property
     def meaning(self) -> Meaning:

@@ -2,7 +2,7 @@
 
 `remove` and `contains` refer to elements that `add` has added. An operation that the checkers do
 not know refers to a value that another operation supplied under the same parameter name, as in
-`pay(payment, amount)` and `refund(payment)`.
+`pay(payment, amount)` and `refund(payment)`, unless the plan gives the parameter a role.
 """
 
 from __future__ import annotations
@@ -53,7 +53,8 @@ class ValuePool:
                 for place, role in enumerate(meaning.roles):
                     if role in VALUES:
                         group = _group_name(meaning, shape.parameters[place])
-                        uses[group].append((_refers(meaning), name, place))
+                        refers = _refers(meaning) and shape.parameters[place] not in shape.unique
+                        uses[group].append((refers, name, place))
         for group, found in uses.items():
             # If no operation is known to supply the value, the first one does.
             first = next((one for one in found if not one[0]), found[0])

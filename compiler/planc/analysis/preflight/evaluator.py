@@ -175,6 +175,10 @@ class Evaluator:
         if op == "or_none":
             with self.findings.reached(Reach.UNKNOWN):
                 return self.value(operands[0], names)
+        if op == "or_else":
+            with self.findings.reached(Reach.UNKNOWN):
+                self.visit(operands, names)
+            return UNKNOWN
         left = self.value(operands[0], names)
         if op == "not":
             return not left if isinstance(left, bool) else UNKNOWN

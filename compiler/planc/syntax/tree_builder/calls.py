@@ -108,6 +108,11 @@ class Calls(Expressions):
         name = children[0]
         return name if isinstance(name, n.Text) else n.Text(span, (name,))
 
+    def header_call(self, span: Span, children: Children) -> n.Text:
+        """`cookie("a")` as the value of a header is short for `"{cookie("a")}"`."""
+        function, arguments = children
+        return n.Text(span, (n.Call(span, function, tuple(arguments or ())),))
+
     def option_header(self, span: Span, children: Children) -> Option:
         return Option("headers", span, (children[0], children[1]))
 

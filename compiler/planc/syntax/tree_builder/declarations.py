@@ -256,6 +256,9 @@ class Declarations(Statements):
     def client_token(self, span: Span, children: Children) -> n.ClientToken:
         return n.ClientToken(span, self.client_call(span, [*children, None, None]))
 
+    def client_token_once(self, span: Span, children: Children) -> n.ClientToken:
+        return n.ClientToken(span, self.client_token(span, children).call, once=True)
+
     def operation(self, span: Span, children: Children) -> n.Operation:
         name, parameter_pairs, verb, action, *options = children
         parameters = tuple(parameter for _, parameter in parameter_pairs)

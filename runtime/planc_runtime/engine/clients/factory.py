@@ -12,6 +12,7 @@ from planc_runtime.clients import spec as clients
 from planc_runtime.clients.credentials import command_of, environment_of
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.clients.cookie_headers import fixed_headers, with_cookie_headers
 from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
 from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
@@ -63,6 +64,7 @@ from planc_vocabulary.simulator_versions import STRESS_RUNS
 if TYPE_CHECKING:
     from planc_runtime.clients.hang_ups import HangUps
     from planc_runtime.clients.http_auth import Login
+    from planc_runtime.clients.shared_login import SharedLogin
     from planc_runtime.engine.clients.earlier_data import EarlierData
 
 _REFUSAL_WAIT = 0.25
@@ -81,6 +83,8 @@ class ClientFactory:
     config: ScenarioConfig
     second_logins: SecondLogins
     earlier_data: dict[Client, EarlierData] = field(default_factory=dict)
+    shared_logins: dict[tuple[Client, str, str], SharedLogin] = field(default_factory=dict)
+    """The login of each distinct `auth once call`."""
     _hang_ups: dict[Client, HangUps] = field(default_factory=dict)
 
     def client_spec(
@@ -94,7 +98,7 @@ class ClientFactory:
         folders = self.user_code.folders(client.folder)
         given = client.connect
         operations = {
-            name: _operation(op, scope, client.absent_when)
+            name: with_cookie_headers(client, _operation(op, scope, client.absent_when), scope)
             if client.over != "python" or isinstance(op.action, Flow)
             else _shape(op)
             for name, op in client.operations.items()
@@ -118,7 +122,7 @@ class ClientFactory:
             fail_on=frozenset(client.fail_on),
             unknown_on=frozenset(client.unknown_on),
             ok_on=frozenset(client.ok_on),
-            headers={} if client.token else render_headers(client.headers, scope),
+            headers={} if client.token else render_headers(fixed_headers(client), scope),
             transport=self._transport(client, host),
             connect=lambda names: {
                 name: value_of(value, Scope(names, scope.view)) for name, value in given.items()
@@ -150,6 +154,11 @@ class ClientFactory:
             from planc_runtime.engine.clients.program_binding import program_transport
 
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
+        if client.token is not None and client.token.once:
+            from planc_runtime.clients.shared_login_transport import SharedLoginTransport
+            from planc_runtime.engine.clients.shared_login_binding import login_use
+
+            return partial(SharedLoginTransport, use=login_use(self, client, client.token, host))
         if client.token is not None:
             from planc_runtime.clients.http_auth import TokenAuthTransport
 
@@ -169,12 +178,12 @@ class ClientFactory:
 
         token, scope = client.token, self.context.scope()
         assert token is not None
-        login = token.client.operations[token.operation]
+        login, headers = token.client.operations[token.operation], fixed_headers(client)
         return Login(
             self.client_spec(token.client),
             token.operation,
             tuple(value_of(each, scope) for each in token.arguments),
-            lambda token_value: render_headers(client.headers, scope.with_names(token=token_value)),
+            lambda token_value: render_headers(headers, scope.with_names(token=token_value)),
             needs_token=not client.cookies or login.returns is not None,
             clock=self.context.now,
             on_login=partial(self.second_logins.record_login, client, host),

@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.flow_steps import READ_ONLY, CallStep, CheckStep, FlowSpec, Poll
+from planc_runtime.engine.clients.needed_values import needed_as_text
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
@@ -25,7 +26,7 @@ def with_flows(
     for name, operation in client.operations.items():
         if not isinstance(operation.action, Flow):
             continue
-        steps = tuple(_step(client, each, scope) for each in operation.action.steps)
+        steps = tuple(_step(client, operation.action, e, scope) for e in operation.action.steps)
         bound[name] = replace(bound[name], flow=FlowSpec(steps, "202" in client.ok_on))
         for step in operation.action.steps:
             if (
@@ -44,7 +45,7 @@ def _response_fields(client: Client, condition: Any) -> frozenset[str]:
 
 
 def _step(
-    client: Client, step: FlowCall | FlowExpect | FlowWait, scope: Scope
+    client: Client, flow: Flow, step: FlowCall | FlowExpect | FlowWait, scope: Scope
 ) -> CallStep | CheckStep | float:
     if isinstance(step, FlowWait):
         return float(step.seconds)
@@ -54,9 +55,12 @@ def _step(
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)
         poll = Poll(until, statuses, float(step.every), float(step.within))
+    arguments = _arguments([compile_expr(each, scope.view)[0] for each in step.arguments])
+    if needed := needed_as_text(client, flow, step):
+        arguments = _unless_none(arguments, needed, scope)
     return CallStep(
         step.operation,
-        _arguments([compile_expr(each, scope.view)[0] for each in step.arguments]),
+        arguments,
         step.name,
         client.operations[step.operation].meaning.verb not in READ_ONLY,
         poll,
@@ -72,6 +76,20 @@ def _arguments(
         (only,) = functions
         return lambda names: (only(names),)
     return lambda names: tuple([function(names) for function in functions])
+
+
+def _unless_none(
+    arguments: Callable[[clients.Scope], clients.Arguments], needed: list[Expr], scope: Scope
+) -> Callable[[clients.Scope], clients.Arguments]:
+    values = [(each.describe(), compile_expr(each, scope.view)[0]) for each in needed]
+
+    def checked(names: clients.Scope) -> clients.Arguments:
+        for text, value in values:
+            if value(names) is None:
+                raise Missing(f"`{text}` is none")
+        return arguments(names)
+
+    return checked
 
 
 def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | None]:

@@ -61,7 +61,7 @@ class SecondLogins:
         """Record a login. `caller` is the host of a `call`, and None for any other connection."""
         self._first_login.setdefault(client, session.began)
         if caller is not None:
-            if (client, caller) in self._latest:
+            if self._latest.get((client, caller), session) is not session:
                 self._reconnected.add(client.name)
             self._latest[client, caller] = session
 
@@ -81,6 +81,10 @@ class SecondLogins:
             return None
         change = self._first_change(client)
         return session if change == inf or self._answers(client, name, change) else None
+
+    def may_be_lost(self, session: Session) -> bool:
+        """Return whether a process has ended since a session was last accepted."""
+        return self._restart(session, self.phases.now()) is not None
 
     def reasons(self) -> Iterator[Reason]:
         """Yield a reason for each client whose lost session a second login has hidden."""
@@ -128,6 +132,8 @@ class SecondLogins:
         """Return whether the rejected request could show nothing but its session."""
         client, name, _, time = rejection
         if not _is_plain_query(client, name):
+            return False
+        if client.token is not None and client.token.once and first_change < inf:
             return False
         calls = self.oplog.calls.get((client, name), ())
         call = next((o for o in calls if o.invoked <= time <= (o.completed or -inf)), None)

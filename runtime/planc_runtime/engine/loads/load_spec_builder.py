@@ -43,7 +43,9 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
 def _operation_shape(client: Client, name: str) -> loads.OperationShape:
     operation = client.operations[name]
     requests = tuple(_operation_shape(client, each) for each in client.operations_within(name)[1:])
-    return loads.OperationShape(name, operation.parameters, operation.meaning, requests)
+    return loads.OperationShape(
+        name, operation.parameters, operation.meaning, requests, operation.unique
+    )
 
 
 def _ramp(rate: Any, scope: Scope) -> loads.Ramp | None:

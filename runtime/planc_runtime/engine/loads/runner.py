@@ -187,9 +187,10 @@ class LoadRunner:
         seconds: float | None,
         until: asyncio.Future[float] | None,
     ) -> LoadStats:
-        # A control keeps its state in this process, so its load is not forked.
+        # A control and a shared login keep their state in this process, so the load is not forked.
         if (
             parts > 1
+            and not (client.token and client.token.once)
             and FORKS_ANY_WORK
             and not self._has_worker_processes(client)
             and not self.controls.applies_defect

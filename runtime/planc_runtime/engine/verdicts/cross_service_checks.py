@@ -343,7 +343,8 @@ class CrossServiceChecks:
         return reads
 
     def _concurrency(self, query: Step, lookups: int) -> int:
-        if self.simulator is None and query.kind == "call" and query.arguments[0].token:
+        token = query.arguments[0].token if query.kind == "call" else None
+        if self.simulator is None and token is not None and not token.once:
             return min(_CONCURRENCY, 1 + lookups // _LOOKUPS_PER_LOGIN)
         return _CONCURRENCY
 

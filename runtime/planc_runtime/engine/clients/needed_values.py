@@ -1,0 +1,57 @@
+"""The values of a flow that must not be none, because a later request would send that word.
+
+A step has no value if a field is null, or if it got a redirect. A plan that expects this says so
+with `or none`, or reads a key, which may be absent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from planc_runtime.clients.flow_steps import READ_ONLY
+from planc_runtime.plan.compound_expr import OrNone, Text
+from planc_runtime.plan.entities import Client, Operation
+from planc_runtime.plan.expr import Expr, Field, Var, subexpressions
+from planc_runtime.plan.flows import Flow, FlowCall
+from planc_runtime.plan.requests import Http
+
+
+def needed_as_text(client: Client, flow: Flow, step: FlowCall) -> list[Expr]:
+    """Return the expressions over earlier responses that a step puts into a string."""
+    called = client.operations[step.operation]
+    if not isinstance(request := called.action, Http):
+        return []
+    texts = _interpolated([request.path, request.json, request.body, *request.headers.values()])
+    arguments = dict(zip(called.parameters, step.arguments, strict=True))
+    passed = [_with_argument(each, arguments) for each in texts]
+    calls = (each for each in flow.steps if isinstance(each, FlowCall))
+    bound = {each.name for each in calls if not _may_be_none(client.operations[each.operation])}
+    return [
+        each
+        for each in (*passed, *_interpolated(step.arguments))
+        if each is not None and isinstance(root := _root(each), Var) and root.name in bound
+    ]
+
+
+def _interpolated(things: Iterable[Any]) -> list[Expr]:
+    parts = (part for thing in things for part in subexpressions(thing))
+    return [piece for part in parts if isinstance(part, Text) for piece in part.parts()]
+
+
+def _with_argument(value: Expr, arguments: dict[str, Any]) -> Expr | None:
+    """Restate a parameter, or a field of one, in the names of the flow."""
+    if isinstance(value, Field) and not isinstance(value.key, Expr):
+        owner = _with_argument(value.owner, arguments)
+        return None if owner is None else Field(owner, value.key)
+    argument = arguments.get(value.name) if isinstance(value, Var) else None
+    return argument if isinstance(argument, Expr) else None
+
+
+def _root(value: Expr) -> Expr:
+    return _root(value.owner) if isinstance(value, Field) else value
+
+
+def _may_be_none(operation: Operation) -> bool:
+    is_optional = any(type(each) is OrNone for each in subexpressions(operation.returns))
+    return is_optional or operation.meaning.verb in READ_ONLY
