@@ -132,7 +132,11 @@ class HeldCluster:
                 f"it has {', '.join(node['ports'])}" if node["ports"] else "give the port's number",
             )
         scheme = "https" if number in node["tls"] else "http"
-        return f"{scheme}://{LOOPBACK}:{self._channel.forward(node['host'], number)}"
+        return f"{scheme}://{LOOPBACK}:{self.forward(node, number)}"
+
+    def forward(self, node: HeldNode, port: int) -> int:
+        """Return the port on loopback that leads to a port of a node."""
+        return self._channel.forward(node["host"], port)
 
     def log_of(self, node: HeldNode) -> Path:
         return self._reports / node["log"]

@@ -13,8 +13,19 @@ from contextlib import suppress
 from queue import Empty, SimpleQueue
 
 from planc.live.held_cluster import POLL, HeldCluster
+from planc_vocabulary.system_calls.processes import take_typed_line
 
 _RETRY = 0.5
+
+
+def await_enter(cluster: HeldCluster, prompt: Callable[[], None]) -> None:
+    """Prompt, and follow a cluster until the terminal has a line, or its end. Raises Released."""
+    # A key that was pressed earlier is no answer to the prompt.
+    while take_typed_line():
+        pass
+    prompt()
+    while take_typed_line() is None:
+        cluster.poll(POLL)
 
 
 class InputLines:

@@ -16,6 +16,7 @@ from planc.emit.increments import Increments
 from planc.emit.python_names import name_all
 from planc.errors import UsageError, suggestion
 from planc.pipeline.build import Build
+from planc.pipeline.lint_driver import EditedInputs
 from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.source.load import decode
@@ -56,11 +57,11 @@ class _EditedBuild(Build):
 
 
 class PlanSnapshot:
-    """A plan or a library as it was read once. Raises CompileError."""
+    """A plan or a library as it was read once, or as `text` gives it. Raises CompileError."""
 
-    def __init__(self, root: Path, path: str) -> None:
+    def __init__(self, root: Path, path: str, text: str | None = None) -> None:
         self.path = path
-        self.inputs = Inputs(str(root))
+        self.inputs = EditedInputs(str(root), {} if text is None else {path: text})
         self._build = build = Build(self.inputs, None)
         self.model = build.analyzer.plan(path)
         _raise_errors(build, build.diagnostics(path))
@@ -75,7 +76,7 @@ class PlanSnapshot:
         span = self._scenarios[tests.index(function)].span
         return self._compiler(self._text[span.start : span.end].removesuffix("}"))
 
-    def starting(self, clusters: Sequence[str]) -> StatementCompiler:
+    def starting(self, clusters: Sequence[str], settings: str = "") -> StatementCompiler:
         """Return the compiler for a scenario that starts some clusters, by default all."""
         symbols = self._build.analyzer.files[self.path]
         if not (known := symbols.of_kind("cluster")):
@@ -90,7 +91,7 @@ class PlanSnapshot:
         names = clusters or [each.name for each in symbols.clusters] or known
         # A scenario starts the clusters that it mentions.
         lines = (f"wait until count(nodes({name})) >= 0 within 60s\n" for name in names)
-        return self._compiler('scenario "up" {\n' + "".join(lines))
+        return self._compiler('scenario "up" {\n' + settings + "".join(lines))
 
     def _compiler(self, scenario: str) -> StatementCompiler:
         text, header = self._text, self._tree.header

@@ -62,26 +62,9 @@ class UpSession:
 
     def run(self, request: RunRequest, sessions: Sessions, observer: RunObserver) -> Path:
         """Start the clusters, use them and stop them. Return the folder of their files."""
-        root = self.project.root
-        with scratch_dir(root / ".planc", "up-") as scratch:
-            module = scratch / "test_up.py"
-            # A tag could make pytest skip the scenario.
-            module.write_text(emit(self._compiler.plan.changed(tags=())).text, encoding="utf-8")
-            request = replace(
-                request,
-                modules=[module],
-                stays_up=True,
-                prepared_faults=self._possible_faults(),
-                render_reports=False,
-                isolated=True,
-                # A conftest.py may itself start a cluster for every test.
-                pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
-            )
-            # A runner's image gets the packages that the generated modules need.
-            config = copy.copy(self.project.config)
-            config.generated = scratch.relative_to(root).as_posix()
-            with sessions(root, config), on_stop_signal(self.holder.stop):
-                result = self.holder.run(request, observer)
+        request = replace(request, prepared_faults=self._possible_faults())
+        plan, config = self._compiler.plan, self.project.config
+        result = keep_up(plan, self.holder, request, config, sessions, observer)
         _require_success(result, request.reports)
         return request.reports / result.outcomes[0].folder
 
@@ -95,6 +78,36 @@ class UpSession:
         parts = m.walk((*plan.declarations, *plan.scenarios))
         has_trigger = any(isinstance(each, m.FaultInjection) and each.trigger for each in parts)
         return [*FAULTS, *[AT_STEP] * has_trigger]
+
+
+def keep_up(
+    plan: m.Plan,
+    holder: Holder,
+    request: RunRequest,
+    config: Config,
+    sessions: Sessions,
+    observer: RunObserver,
+) -> RunResult:
+    """Run the only scenario of a plan, and keep its clusters up while the holder uses them."""
+    root = request.root
+    with scratch_dir(root / ".planc", "up-") as scratch:
+        module = scratch / "test_up.py"
+        # A tag could make pytest skip the scenario.
+        module.write_text(emit(plan.changed(tags=())).text, encoding="utf-8")
+        request = replace(
+            request,
+            modules=[module],
+            stays_up=True,
+            render_reports=False,
+            isolated=True,
+            # A conftest.py may itself start a cluster for every test.
+            pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
+        )
+        # A runner's image gets the packages that the generated modules need.
+        config = copy.copy(config)
+        config.generated = scratch.relative_to(root).as_posix()
+        with sessions(root, config), on_stop_signal(holder.stop):
+            return holder.run(request, observer)
 
 
 def require_backend(backend: str) -> None:

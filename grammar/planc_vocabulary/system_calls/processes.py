@@ -43,6 +43,14 @@ if sys.platform == "win32":
             pass  # The read returns the end of the pipe.
         return True
 
+    def take_typed_line() -> bytes | None:
+        import msvcrt
+
+        while msvcrt.kbhit():
+            if msvcrt.getwch() in "\r\n":
+                return b"\n"
+        return None
+
     def is_in_foreground(terminal: int) -> bool:
         return False
 
@@ -72,6 +80,18 @@ else:
         poll = select.poll()
         poll.register(descriptor, select.POLLIN)
         return bool(poll.poll(timeout * 1000))
+
+    def take_typed_line() -> bytes | None:
+        """Return a line that waits at the terminal, if any. It is empty at the end of the input."""
+        import select
+
+        # On macOS, `poll` does not support terminals.
+        if not select.select([sys.stdin], [], [], 0)[0]:
+            return None
+        try:
+            return os.read(sys.stdin.fileno(), 65536)
+        except OSError:
+            return b""
 
     def is_in_foreground(terminal: int) -> bool:
         """Return whether this process may read from a terminal. Raises OSError."""

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.session_request import JUNIT_VARIABLE
+from planc_vocabulary.address_variables import NodeAddress, address_variables
 
 _NOT_INHERITED = re.compile(r"(PYTEST|PLANC|COV_CORE)_\w*|(?i:(https?|all)_proxy)")
 """These describe the session that runs the plan, or a proxy outside the test network."""
@@ -31,18 +32,8 @@ def variables(
         # Otherwise jest-junit writes to the project, and parallel scenarios must take turns.
         "JEST_JUNIT_OUTPUT_FILE": str(junit),
     }
-    for node in reversed(nodes):
-        for prefix in (node.cluster, f"{node.cluster}_{node.name}"):
-            for name, value in _addresses(node).items():
-                found[re.sub(r"\W", "_", f"PLANC_{prefix}_{name}").upper()] = value
-    found["PLANC_URL"] = _addresses(nodes[0]).get("URL", "")
+    found |= address_variables(
+        [NodeAddress(e.cluster, e.name, e.host, e.placement.ports, e.tls) for e in nodes]
+    )
     options = f"{declared.get('PYTEST_ADDOPTS', '')} --junitxml={shlex.quote(str(junit))}"
     return {**found, **declared, "PYTEST_ADDOPTS": options}
-
-
-def _addresses(node: ClusterNode) -> dict[str, str]:
-    found = {"HOST": node.host}
-    for name, port in reversed(list(node.placement.ports.items())):
-        found["PORT"] = found[f"PORT_{name}"] = str(port)
-        found["URL"] = f"{'https' if name in node.tls else 'http'}://{node.host}:{port}"
-    return found

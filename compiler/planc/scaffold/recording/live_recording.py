@@ -1,0 +1,281 @@
+"""Recordings of a person's or a command's requests to a stack in a test network.
+
+A recording holds passwords, so it is never written to a file.
+"""
+
+from __future__ import annotations
+
+import http.client
+import re
+import shutil
+import sys
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, closing, nullcontext
+from functools import partial
+from pathlib import Path
+
+from planc.config import Config
+from planc.errors import UsageError
+from planc.live.held_cluster import POLL, HeldCluster
+from planc.live.holder import Holder
+from planc.live.input_lines import await_enter
+from planc.live.loopback_port import LOOPBACK
+from planc.live.statement_compiler import CompileError, PlanSnapshot
+from planc.live.up_session import keep_up
+from planc.runner.executors import SubprocessExecutor
+from planc.runner.pytest_supervisor import RunObserver, SilentObserver
+from planc.runner.request import RunRequest
+from planc.runner.result import RunResult
+from planc.scaffold.recording.entrances import Entrance, entrances
+from planc.scaffold.recording.exchanges import Door, Recording
+from planc.scaffold.recording.proxy_ports import ProxyPort, reserve
+from planc.scaffold.recording.recorded_command import USE_THE_URL, RecordedCommand
+from planc.scaffold.recording.recording_proxy import Forwarding, RecordingProxy
+from planc.scaffold.recording.traffic_filter import (
+    Captured,
+    LeftOut,
+    Origin,
+    TrafficFilter,
+    exchange_of,
+)
+from planc.scaffold.stack_observer import NotObserved
+from planc_runtime.remote.tunnel import HeldNode
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.address_variables import NodeAddress, address_variables
+from planc_vocabulary.compose.stack import Stack, plan_name
+
+_FIRST_ANSWER, _OTHER_ANSWERS = 60.0, 5.0
+"""Seconds to wait until one port answers, and then for the others, which may not speak HTTP."""
+_TOKEN = re.compile(r"(?=[^/]*[0-9A-Z])[^/]{20,}")
+_SOURCE = "the recording"
+
+
+def check_source(root: Path, command: str | None) -> RecordedCommand | None:
+    """Return the command to record, or None for a person. Raises UsageError if there is neither."""
+    if command is not None:
+        return RecordedCommand(root, command)
+    if sys.stdin is None or not sys.stdin.isatty():
+        raise UsageError(
+            "`--record` without a command waits for a person, but there is no terminal",
+            "record a command with `--record 'COMMAND'`, or read a HAR file with `--har FILE`",
+        )
+    return None
+
+
+def record(
+    root: Path,
+    config: Config,
+    declarations: str,
+    stack: Stack,
+    command: str | None,
+    observer: RunObserver | None = None,
+    show: Callable[[str], None] = partial(print, flush=True),  # noqa: B008
+) -> Recording:
+    """Start a stack, record the requests to it, and remove it.
+
+    `declarations` is plan text with the `use` of the stack. The caller provides the context of
+    `Place.sessions`. Raises UsageError, NotObserved and KeyboardInterrupt.
+    """
+    source = check_source(root, command)
+    with ExitStack() as closer:
+        recorder = _Recorder([reserve(each, closer) for each in entrances(stack)], source, show)
+        for warning in recorder.warnings:
+            show(f"warning: {warning}")
+        _keep_up(root, config, declarations, stack, recorder, observer or SilentObserver())
+    return recorder.recording()
+
+
+def _keep_up(
+    root: Path,
+    config: Config,
+    declarations: str,
+    stack: Stack,
+    recorder: _Recorder,
+    observer: RunObserver,
+) -> None:
+    has_header = re.search(r"(?m)^plan\b", declarations)
+    text = declarations if has_header else f'plan "Recording"\n{declarations}'
+    try:
+        snapshot = PlanSnapshot(root, f"{config.plans}/recording.plan", f"{text}\n")
+        # A service that seeds the database exits, and need not be declared as a job.
+        plan = snapshot.starting((), settings="mortal\n").plan
+    except CompileError as error:
+        raise NotObserved(str(error)) from error
+    # The message of a failure names logs, which must outlast this command.
+    reports = root / ".planc" / "recording"
+    shutil.rmtree(reports, ignore_errors=True)
+    request = RunRequest(root=root, backend="docker", reports=reports)
+    holder = Holder(SubprocessExecutor(), recorder.attend)
+    try:
+        result = keep_up(plan, holder, request, config, lambda *_: nullcontext(), observer)
+    finally:
+        if recorder.has_begun:  # The application may have logged a password.
+            shutil.rmtree(reports, ignore_errors=True)
+    if result.interrupted or recorder.is_interrupted:
+        raise KeyboardInterrupt
+    if not recorder.has_ended:
+        reasons = [recorder.failure, *(e.because for e in result.outcomes), result.progress.error]
+        reason = next(filter(None, reasons), "the stack stopped before the recording ended")
+        raise NotObserved(reason, dict(_exits(result, reports, stack)))
+
+
+def _exits(result: RunResult, reports: Path, stack: Stack) -> Iterator[tuple[str, int | None]]:
+    names = {plan_name(each): each for each in stack.services}
+    for outcome in result.outcomes:
+        if (file := reports / outcome.folder / "summary.json").is_file():
+            summary = ScenarioSummary.model_validate_json(file.read_bytes())
+            services = {e.name: names.get(e.service.rpartition(".")[2]) for e in summary.nodes}
+            yield from ((name, e.status) for e in summary.exits if (name := services.get(e.node)))
+
+
+class _Recorder:
+    def __init__(
+        self, ports: list[ProxyPort], command: RecordedCommand | None, show: Callable[[str], None]
+    ) -> None:
+        self._ports, self._command, self._show = ports, command, show
+        self.warnings = [each.warning for each in ports if each.warning]
+        self.has_begun = self.has_ended = self.is_interrupted = False
+        self.failure = ""
+        self._error: UsageError | None = None
+        self._filter, self._status = TrafficFilter(), 0
+        self._kept: dict[int, tuple[Entrance, Captured]] = {}
+
+    def attend(self, cluster: HeldCluster) -> None:
+        cluster.on_news = cluster.logs.clear
+        try:
+            if upstreams := self._await_answers(cluster):
+                self._record(cluster, upstreams)
+        except UsageError as error:
+            # The session must first remove the stack.
+            self._error, self.has_ended = error, True
+        finally:
+            self.is_interrupted = cluster.is_interrupted
+
+    def recording(self) -> Recording:
+        """Raises UsageError if nothing was recorded."""
+        if self._error is not None:
+            raise self._error
+        name = f"`{self._command.name}`" if self._command else ""
+        ending = f"exited with status {self._status}" if self._status > 0 else "was killed"
+        notes = [*self.warnings, *self._filter.notes(_SOURCE)]
+        if not self._kept and name:
+            problem = f"{name} {f'{ending}, and ' * bool(self._status)}sent no request to replay"
+            raise UsageError("; ".join([problem, *notes]), USE_THE_URL)
+        if not self._kept:
+            raise UsageError(
+                "; ".join(["no request was recorded", *notes]),
+                "use the application at the printed URL before you press Enter",
+            )
+        if self._status:
+            notes.append(f"{name} {ending}, so {_SOURCE} may lack some of its requests")
+        kept = [self._kept[number] for number in sorted(self._kept)]
+        doors: dict[Entrance, Door] = {}
+        for entrance, seen in kept:
+            doors.setdefault(entrance, entrance.door(seen.origin.host))
+        hosts = {seen.origin: doors[entrance].host for entrance, seen in kept}
+        exchanges = [exchange_of(seen, doors[entrance], hosts) for entrance, seen in kept]
+        return Recording(f"the traffic of {name}" if name else _SOURCE, exchanges, notes)
+
+    def _await_answers(self, cluster: HeldCluster) -> dict[Entrance, int]:
+        """Return the ports that lead to the stack. Those that answer become the first."""
+        upstreams = {
+            each.entrance: cluster.forward(node, each.entrance.port)
+            for each in self._ports
+            if (node := _first_node(cluster, each.entrance.service))
+        }
+        silent, deadline = list(upstreams), time.monotonic() + _FIRST_ANSWER
+        while silent and time.monotonic() < deadline:
+            # A gateway is ready long before the application behind it.
+            silent = [each for each in silent if not _answers(each, upstreams[each])]
+            if len(silent) < len(upstreams):
+                deadline = min(deadline, time.monotonic() + _OTHER_ANSWERS)
+            if not any((e := _first_node(cluster, s.service)) and e["is_up"] for s in silent):
+                break
+            pause = time.monotonic() + 5 * POLL
+            while time.monotonic() < pause:
+                cluster.poll(POLL)
+        self._ports = [each for each in self._ports if each.entrance in upstreams]
+        self._ports.sort(key=lambda each: each.entrance in silent)
+        nodes = (_first_node(cluster, each.service) for each in upstreams)
+        if not any(each and each["is_up"] for each in nodes):
+            exits = (text for text, _ in cluster.exits)
+            self.failure = "; ".join(["no service with an HTTP port is running", *exits])
+            return {}
+        return upstreams
+
+    def _record(self, cluster: HeldCluster, upstreams: dict[Entrance, int]) -> None:
+        forwardings = [
+            Forwarding(
+                each.sockets,
+                upstreams[each.entrance],
+                partial(self._report, each.entrance),
+                each.entrance.routed_host,
+            )
+            for each in self._ports
+        ]
+        self.has_begun = True
+        with closing(RecordingProxy(forwardings, _moved(self._ports))):
+            for each in self._ports:
+                service, port = each.entrance.service, each.entrance.port
+                self._show(f"recording at {each.url} (port {port} of {service})")
+            if self._command is None:
+                prompt = "use the application there, then press Enter; Ctrl-C aborts"
+                await_enter(cluster, partial(self._show, prompt))
+            else:
+                variables = address_variables(self._addresses(cluster))
+                self._status = self._command.run(variables, partial(cluster.poll, POLL))
+        self.has_ended = True
+
+    def _addresses(self, cluster: HeldCluster) -> list[NodeAddress]:
+        """Return the nodes for a command's variables. The application's first port is first."""
+        found: list[tuple[int, NodeAddress]] = []
+        for node in cluster.nodes:
+            service = node["cluster"].rpartition(".")[2]
+            own = [each for each in self._ports if plan_name(each.entrance.service) == service]
+            names = {number: name for name, number in node["ports"].items()}
+            ports = {names.get(e.entrance.port, f"p{e.entrance.port}"): e.number for e in own}
+            for name, number in node["ports"].items():
+                if name not in ports:
+                    ports[name] = cluster.forward(node, number)
+            tls = [names[each] for each in node["tls"]]
+            host = "localhost" if own else LOOPBACK
+            rank = self._ports.index(own[0]) if own else len(self._ports)
+            found.append((rank, NodeAddress(node["cluster"], node["name"], host, ports, tls)))
+        return [address for _, address in sorted(found, key=lambda each: each[0])]
+
+    def _report(self, entrance: Entrance, number: int, seen: Captured | None) -> None:
+        if seen is None:
+            self._filter.left_out[LeftOut.NOT_HTTP1] += 1
+        elif self._filter.keeps(seen):
+            self._kept[number] = entrance, seen
+            if seen.is_write and self._command is None:
+                path = _TOKEN.sub("...", seen.request.target.partition("?")[0])
+                outcome = seen.answer.status or "no response"
+                self._show(f"  recorded {seen.request.method} {path} ({outcome})")
+
+
+def _first_node(cluster: HeldCluster, service: str) -> HeldNode | None:
+    own = (e for e in cluster.nodes if e["cluster"].rpartition(".")[2] == plan_name(service))
+    return next(own, None)
+
+
+def _answers(entrance: Entrance, upstream: int) -> bool:
+    try:
+        with closing(http.client.HTTPConnection(LOOPBACK, upstream, timeout=2)) as connection:
+            connection.request("GET", "/", headers={"Host": entrance.door().host})
+            return connection.getresponse().status not in (502, 503, 504)
+    except (OSError, ValueError, http.client.HTTPException):
+        return False
+
+
+def _moved(ports: Sequence[ProxyPort]) -> dict[Origin, str]:
+    """Return the proxy's URL for each origin that the application may take for its own."""
+    moved: dict[Origin, str] = {}
+    for each in reversed(ports):
+        if each.entrance.routed_host:
+            moved |= {Origin(each.entrance.routed_host, port): each.url for port in (80, 443)}
+        listening = {own.getsockname()[1] for own in each.sockets}
+        for number in set(each.entrance.published) - listening:
+            moved |= {Origin(name, number): each.url for name in ("localhost", LOOPBACK)}
+    return moved
