@@ -83,6 +83,7 @@ renew: $(VENV)/.for-test
 	$(BIN)/python -m planc_grammar.editors
 	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends planc.diagnostics.codes; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
+	$(BIN)/python -m planc.vocabulary.incident_library runtime/planc_libraries
 	$(BIN)/planc compile plans
 	sed -i '/^| row/,$$d' plans/catalogue.md
 	$(BIN)/planc list --rows --format markdown >>plans/catalogue.md

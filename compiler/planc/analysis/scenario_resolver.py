@@ -71,7 +71,7 @@ class _ScenarioResolver:
         steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
         resolved = m.Scenario(
             span=self.node.span,
-            title=self.resolver.template(self.node.title, self.scope),
+            title=self.title(),
             name=title_text(self.node.title),
             loops=loops,
             cases=cases,
@@ -92,6 +92,12 @@ class _ScenarioResolver:
             body=StatementResolver(self.resolver).block(steps, self.scope, SCENARIO),
         )
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
+
+    def title(self) -> m.Expression:
+        """In the title of a case, a cluster stands for its name."""
+        names = self.scope.names.items()
+        texts = {name: Local(e.means, "text", e.span) for name, e in names if e.type == "cluster"}
+        return self.resolver.template(self.node.title, self.scope.inner(texts))
 
     def known_bug(self) -> str:
         node = self.body.setting("xfail")

@@ -18,6 +18,8 @@ from planc.analysis.sql_interleaving_resolver import play
 from planc.analysis.statement_placement_rules import ENDLESS, StatementContext, misplaced
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.syntax import nodes as n
+from planc.syntax.fault_loops import is_fault_loop, passes
+from planc.syntax.traversal import walk
 from planc_vocabulary.measures import LIVE_MEASURES
 
 Body = tuple[m.Statement, ...]
@@ -36,13 +38,31 @@ class StatementResolver:
         """Resolve the statements of a block in a new scope."""
         inner = scope.inner()
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
-        found = []
+        found: list[m.Statement | None] = []
         for node in body:
             check_hidden_measure(self.problems, node, inner)
+            if isinstance(node, n.For) and is_fault_loop(node):
+                found += self.fault_loop(node, inner, context)
+                continue
             found.append(self.statement(node, inner, context))
             if comparison := comparison_of_variable(node, body, inner):
                 found.append(self.statement(comparison, inner, context))
         return tuple(each for each in found if each is not None)
+
+    def fault_loop(self, node: n.For, scope: Scope, context: StatementContext) -> Body:
+        """Resolve a loop over declared faults as one loop for each of them."""
+        if nested := next(filter(is_fault_loop, walk(node.body)), None):
+            message = "a loop over faults is not allowed inside another one"
+            help = "move the inner loop into a `fault` of its own"
+            self.problems.report("misplaced-step", nested.span, message, help=help)
+            return ()
+        resolved = (self.statement(each, scope, context.same()) for each in passes(node))
+        body = tuple(each for each in resolved if each is not None)
+        if context.kind == "scenario":
+            return body
+        # The statements of a timeline and of `together` would start at once.
+        always = m.Constant(span=node.span, type="bool", value=True)
+        return (m.When(span=node.span, condition=always, body=body, otherwise=()),)
 
     def statement(
         self, node: n.Node, scope: Scope, context: StatementContext
@@ -185,11 +205,9 @@ class StatementResolver:
             if node.duration
             else None
         )
-        if length is None:
-            self.check_end(node, found)
         rate, until = node.rate, node.until
         timeline = StatementContext("timeline", True, constant_folding.number_of(length), "run")
-        return m.Run(
+        resolved = m.Run(
             span=node.span,
             workloads=found,
             duration=length,
@@ -201,6 +219,18 @@ class StatementResolver:
             if until
             else None,
         )
+        if length is None and not self.ends_by_itself(resolved.body):
+            self.check_end(node, found)
+        return resolved
+
+    def ends_by_itself(self, body: Body) -> bool:
+        """Return whether a timeline has a last statement, which can end its run."""
+        repeats = any(
+            isinstance(each, m.RepeatEvery)
+            or (isinstance(each, m.FaultUse) and self.faults.repeats(each))
+            for each in m.walk(body)
+        )
+        return not repeats and not all(isinstance(each, m.Always | m.Never) for each in body)
 
     def check_end(self, node: n.Run, workloads: tuple[m.Reference, ...]) -> None:
         """Check that every workload of a run without a duration has a number of operations."""

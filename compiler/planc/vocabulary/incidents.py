@@ -1,6 +1,6 @@
 """The table of what happens to services in production.
 
-A hunt opens with these incidents, and `planc init` writes some of them into a stack's first plan.
+A hunt opens with these incidents, and the library `planc/incidents` is generated from some of them.
 """
 
 from __future__ import annotations
@@ -78,6 +78,10 @@ RESET = Incident(
     "resets its connections", _DEPENDENCY, (Blow(("isolate",), 2000), Blow(("cut",), at=1000))
 )
 """The reset discards the messages that the isolation has held back."""
+LOST_REPLIES = Incident(
+    "loses its replies", _DEPENDENCY, (Blow(("partition_one_way",), 1200), Blow(("cut",), at=1000))
+)
+"""The requests take effect, so a caller that retries them applies them twice."""
 LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (Blow(_AWAY, 10_000),))
 RESTART = Incident("restarts", Victim.ANY, (Blow(("restart",), 500),))
 CHILD_DEATH = Incident("loses its child processes", Victim.OWN, (Blow(("crash_child",)),))
@@ -86,6 +90,16 @@ START_ALONE = Incident(
     _DEPENDENCY,
     (Blow(_AWAY, 4000), Blow(("crash", "restart"), 100, at=500, hits_callers=True)),
 )
+CALLERS_CRASH = Incident(
+    "stalls while its callers crash",
+    _DEPENDENCY,
+    (Blow(_STALLED, 1900), Blow(("crash",), 200, at=1800, hits_callers=True)),
+)
+"""The callers start after the stall, so they need not cope with a start without it."""
+BUSY_CRASH = Incident(
+    "crashes while it is busy", Victim.OWN, (Blow(("pause",), 2000), Blow(("crash",), 500, at=2200))
+)
+NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (Blow(("upgrade",)),))
 NAME_MOVES = Incident(
     "moves its name to another node",
     _DEPENDENCY,
@@ -99,12 +113,7 @@ OPENING = (
     Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 2500),)),
     RESET,
     Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
-    # The requests take effect, so a caller that retries them applies them twice.
-    Incident(
-        "loses its replies",
-        _DEPENDENCY,
-        (Blow(("partition_one_way",), 1200), Blow(("cut",), at=1000)),
-    ),
+    LOST_REPLIES,
     RESTART,
     CHILD_DEATH,
     Incident(

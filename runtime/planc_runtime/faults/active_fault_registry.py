@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 
 from planc_runtime.errors import CannotRun, PlancError
@@ -37,6 +38,8 @@ INSTANT_FAULTS = frozenset(
 )
 """Faults that end immediately and therefore have no time window."""
 _RESTARTING = HEALED_BY_START | {"crash_child"}
+DECLARED_FAULT: ContextVar[tuple[str, int] | None] = ContextVar("planc_fault", default=None)
+"""The innermost `fault` block that is running, and the number of faults before it."""
 
 
 @dataclass(eq=False, slots=True)
@@ -58,6 +61,7 @@ class ActiveFault:
     """Divides its handles between its nodes. Without it, the fault ends only as a whole."""
     cause: ActiveFault | None = None
     """For a crash that no statement has injected, the fault to which the node responded so."""
+    part_of: tuple[str, int] | None = field(default_factory=DECLARED_FAULT.get)
 
     @property
     def is_disturbance(self) -> bool:
@@ -154,6 +158,14 @@ class ActiveFaults:
         self._register(
             ActiveFault(number, record.kind, record, [node], [handle], statement, now, cause=cause)
         )
+
+    def last_incident(self) -> str:
+        """Name the `fault` block of the last fault and its first target, if it has such a block."""
+        faults = [each for each in self.all if each.is_disturbance]
+        if not faults or (block := faults[-1].part_of) is None:
+            return ""
+        first = next(each for each in faults if each.part_of == block)
+        return f"`{block[0]}` of {', '.join(first.record.targets)}"
 
     def at_steps(self) -> list[float]:
         """Return the times of the faults that were injected at I/O steps."""

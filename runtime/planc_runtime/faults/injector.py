@@ -15,6 +15,7 @@ from typing import Any, Protocol
 
 from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
+    DECLARED_FAULT,
     ActiveFault,
     ActiveFaults,
     uninterruptible,
@@ -158,7 +159,7 @@ class FaultInjector:
                 complete()
             case Sequence_():
                 complete()
-                await self._run_in_sequence(action.actions)
+                await self._sequence(action)
             case Together():
                 complete()
                 await self._together(action.actions)
@@ -180,6 +181,14 @@ class FaultInjector:
                 await self._for_each(action, entry)
             case _:
                 raise PlancError(f"planc does not know how to do {action!r}")
+
+    async def _sequence(self, action: Sequence_) -> None:
+        outer = DECLARED_FAULT.get()
+        DECLARED_FAULT.set((action.name, len(self._faults.all)) if action.name else outer)
+        try:
+            await self._run_in_sequence(action.actions)
+        finally:
+            DECLARED_FAULT.set(outer)
 
     async def _step(self, step: Step, entry: Entry) -> None:
         entry.progress = "it had begun, but not finished"

@@ -259,6 +259,15 @@ def _unique_key(scope: Scope, name: Any) -> str:
     return scope.system().unique_key(as_text(name))
 
 
+def failed() -> Expr:
+    """Return whether a check has failed since a fault last began or ended."""
+    return Call("failed", _failed, (), wants_scope=True)
+
+
+def _failed(scope: Scope) -> bool:
+    return scope.system().failed()
+
+
 def unique_number() -> Expr:
     """Return a new number at each evaluation, from the counter of the workloads' unique values."""
     return Call("unique_number", _unique_number, (), wants_scope=True)

@@ -459,7 +459,17 @@ def _parametrized(
 
 def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> dict[str, Any]:
     """Return the arguments of the body: one test's parameters as named values, and its fixtures."""
-    return {**{name: let(name, each) for name, each in parameters.items()}, **declaration.fixtures}
+    named = {name: e if names_of_clusters(e) else let(name, e) for name, e in parameters.items()}
+    return {**named, **declaration.fixtures}
+
+
+def names_of_clusters(value: Any) -> str | list[str] | None:
+    """Return the name of a cluster or the names in a list of them, by which a case is known."""
+    while isinstance(value, NamedValue):
+        value = value.known
+    if isinstance(value, Items) and all(isinstance(each, Cluster) for each in value.members):
+        return [each.name for each in value.members] or None
+    return value.name if isinstance(value, Cluster) else None
 
 
 __all__ = ["Scenario", "ScenarioDeclaration", "Timeline", "bound", "cases", "for_values"]

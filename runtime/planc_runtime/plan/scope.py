@@ -74,6 +74,9 @@ class SystemView(Protocol):
     def unique_key(self, name: str) -> str:
         """Return a name that no other run against the same system has used."""
 
+    def failed(self) -> bool:
+        """Return whether a check has failed since a fault last began or ended."""
+
     def unique_number(self) -> int:
         """Return a number that no workload and no earlier evaluation in the scenario has used."""
 

@@ -44,6 +44,9 @@ class HypotheticalView:
     def unique_key(self, name: str) -> str:
         return self._view.unique_key(name)
 
+    def failed(self) -> bool:
+        return self._view.failed()
+
     def unique_number(self) -> int:
         return self._view.unique_number()
 

@@ -23,16 +23,18 @@ class ClusterView:
         topology: Topology,
         observations: Observations,
         values: Iterator[int],
+        failed: Callable[[], bool],
         readers: Mapping[str, Reader] | None = None,
     ) -> None:
         self._topology = topology
         self._observations = observations
         self._values = values
+        self._failed = failed
         self._readers = dict(readers or {})
 
     def with_readers(self, readers: Mapping[str, Reader]) -> ClusterView:
         merged = {**self._readers, **readers}
-        return ClusterView(self._topology, self._observations, self._values, merged)
+        return ClusterView(self._topology, self._observations, self._values, self._failed, merged)
 
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
         if what not in self._readers:
@@ -71,6 +73,9 @@ class ClusterView:
 
     def unique_key(self, name: str) -> str:
         return name + self._topology.key_suffix
+
+    def failed(self) -> bool:
+        return self._failed()
 
     def unique_number(self) -> int:
         return next(self._values)

@@ -47,6 +47,8 @@ class Recorder:
         """True to suppress the events of steps and expectations, as during many small trials."""
         self.end_scenario: Callable[[], None] | None = None
         """Ends the scenario's body early. It is set while the body runs."""
+        self.has_failed_since_fault = False
+        """A known bug counts, because it does the same damage."""
         self._is_recording = True
 
     @contextmanager
@@ -67,6 +69,7 @@ class Recorder:
             return
         if self._is_recording:
             self._events.add(kind, **fields)
+        self.has_failed_since_fault &= kind != "fault"
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 
@@ -158,6 +161,7 @@ class Recorder:
         if isinstance(location, MarkedLocation):
             line = replace(line, text=_MARK.sub("", line.text))
         result = Result.XFAILED if known_bug and verdict.result is Result.FAILED else verdict.result
+        self.has_failed_since_fault |= verdict.result is Result.FAILED and self._is_recording
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),

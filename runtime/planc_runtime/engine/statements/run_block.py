@@ -71,6 +71,7 @@ class BlockTasks:
         self._injectors = injectors
         self._tasks: dict[asyncio.Task[None], None] = {}
         # A dict keeps the order of cancellation deterministic, which a set would not.
+        self._monitors: set[asyncio.Task[None]] = set()
         self._done = 0
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
@@ -94,6 +95,16 @@ class BlockTasks:
         while self._done < len(planned):
             self._progress.clear()
             await self._progress.wait()
+
+    def watch(self, monitor: Coroutine[Any, Any, None]) -> None:
+        """Spawn a task that ends only with the block."""
+        self.spawn(monitor)
+        self._monitors.add(next(reversed(self._tasks)))
+
+    async def finish(self) -> None:
+        """Wait for the statements, and for the durations of their faults."""
+        while busy := [each for each in self._tasks if each not in self._monitors]:
+            await asyncio.wait(busy)
 
     def stop(self) -> None:
         for task in list(self._tasks):
@@ -209,7 +220,10 @@ class BlockRunner:
             self._context.now() + (math.inf if seconds is None else seconds),
         )
         self._phases.workloads += workloads
-        reached = None if until is None else asyncio.get_running_loop().create_future()
+        # Without a duration, a workload that has no end of its own ends with the rest of the block.
+        endless = [each for each in workloads if seconds is None and each.operations is None]
+        stopped = endless if until is None else workloads
+        reached = asyncio.get_running_loop().create_future()
         timeout_error: PlancError | None = None
         record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
         self._phases.load_since = record.start if workloads else None
@@ -220,8 +234,11 @@ class BlockRunner:
                 def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
                     run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
                     run = partial(run, is_alone=len(workloads) == 1)
+                    ends = dict.fromkeys(stopped, reached)
                     return [
-                        group.create_task(run(w, until=reached, generated=values[w], start=start))
+                        group.create_task(
+                            run(w, until=ends.get(w), generated=values[w], start=start)
+                        )
                         for w in workloads
                     ]
 
@@ -239,7 +256,7 @@ class BlockRunner:
                     # A test tool can take seconds to send its first request.
                     unwatched = []
                     for monitor in monitors:
-                        running.spawn(monitor.watch())
+                        running.watch(monitor.watch())
                     for each in suites:
                         await each.started.wait()
                     load_start.set_result(self._context.now())
@@ -256,13 +273,17 @@ class BlockRunner:
                     length = math.inf if seconds is None else seconds
                     running.injector.end_at(record.start + length)
                 for monitor in unwatched:
-                    running.spawn(monitor.watch())
+                    running.watch(monitor.watch())
                 for begin, actions in filterfalse(is_early, block.planned):
                     entries = [running.injector.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
                 loads = loads or drive(None)
-                if reached is None:
-                    await self._wait_for_end(block, running, [*loads, *commands], seconds)
+                if until is None:
+                    ending = [e for w, e in zip(workloads, loads, strict=True) if w not in endless]
+                    await self._wait_for_end(block, running, [*ending, *commands], seconds)
+                    if endless:
+                        await running.finish()
+                        reached.set_result(self._context.now())
                 else:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 ended.set()

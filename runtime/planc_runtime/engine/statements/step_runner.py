@@ -182,6 +182,9 @@ class StepRunner:
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         with self._controls.check(location, condition):
             verdict = await self._checked(location, self._conditions.eventually(condition, seconds))
+            # A check that follows many incidents has one line for all of them.
+            if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
+                verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
         if verdict.result is Result.FAILED:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)

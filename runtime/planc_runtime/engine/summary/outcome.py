@@ -215,6 +215,8 @@ class ScenarioOutcome:
         if step_failed and faults and (is_stack or len({e.record.line for e in faults}) > 1):
             last = faults[-1].record
             summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
+            if incident := self.faults.last_incident():
+                summary.because += f", in {incident}"
         if self.config.declaration.idle_faults:
             summary.idle_faults = [
                 StatementSummary(line=each.line, text=each.name)

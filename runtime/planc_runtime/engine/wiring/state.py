@@ -61,7 +61,9 @@ def build_state(
     oplog = OperationLog(values=UniqueCounter(first_value))
     phases = RunPhases(world.now, oplog, faults)
     observations = Observations(world.now)
-    view = ClusterView(topology, observations, oplog.values)
+    view = ClusterView(
+        topology, observations, oplog.values, lambda: recorder.has_failed_since_fault
+    )
     context = EvalContext(view, oplog.history, world.now, config.rng, observations.polled.wait)
     time_limit, overload = TimeLimit(), OverloadMonitor(world.now)
     return RunState(

@@ -1,0 +1,41 @@
+"""The names in a generated plan that uses a stack."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from planc_vocabulary.compose.stack import Stack, plan_name
+
+_KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
+"""A service with such a name can be a target only after an alias."""
+_PARAMETERS = {"id", "m", "n", "result", "found", "shown", "copies", "left"}
+"""A service with such a name would hide a variable of the generated lookups."""
+
+
+class StackNames:
+    """Qualifies the services where they need it, and hands out names that nothing else has."""
+
+    def __init__(self, stack: Stack) -> None:
+        self._taken = set(map(plan_name, stack.services))
+        self._alias = self.unique("stack") if self._taken & (_KEYWORDS | _PARAMETERS) else ""
+
+    def aliased(self, use: str) -> str:
+        return f"{use} as {self._alias}" if self._alias else use
+
+    def group(self, service: str) -> str:
+        return f"{self._alias}.{plan_name(service)}".lstrip(".")
+
+    def groups(self, services: Iterable[str]) -> str:
+        return ", ".join(map(self.group, services))
+
+    def unique(self, name: str) -> str:
+        while name in self._taken:
+            name += "_"
+        self._taken.add(name)
+        return name
+
+    def reserve(self, names: Collection[str]) -> bool:
+        """Take the names of a library, unless the plan has one of them. Return whether it did."""
+        if is_free := self._taken.isdisjoint(names):
+            self._taken.update(names)
+        return is_free

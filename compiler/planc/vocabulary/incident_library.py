@@ -1,0 +1,146 @@
+"""Generator of the bundled library `planc/incidents`, from the table of incidents.
+
+Usage: `python -m planc.vocabulary.incident_library DIRECTORY` writes incidents.plan.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from planc.vocabulary import incidents
+from planc.vocabulary.faults import FAULTS
+from planc.vocabulary.incidents import Blow, Incident, Victim, duration_text
+
+PATH = "planc/incidents"
+REPAIR = "restart_if_failed"
+_SHORTEST_OUTAGE = 1500
+"""Milliseconds that outlast the pause of a flow which changes a record."""
+_STARTS = {
+    "restart": "stop {target}",
+    "upgrade": 'upgrade {target} with env PLANC_REPLACED = "1" all at once',
+}
+_ENDS = {"restart": "start", "crash": "start", "pause": "resume"}
+_HEAD = """\
+# Made from compiler/planc/vocabulary/incidents.py: python -m planc.vocabulary.incident_library
+library "What happens to services in production"
+
+# Each incident ends by itself, however long a service takes to stop. A `run` without `for`
+# lasts as long:
+#
+#   run traffic {
+#     at 500ms  long_outage(db, [api, worker])
+#   }
+#
+# `callers` are the services that connect to `service`. All incidents of a dependency take them, so
+# that one loop can inject each. A service may not be ready yet when its incident ends.
+"""
+_TAIL = f"""
+# After a failed check, this keeps the damage of one incident from failing the next.
+fault {REPAIR}(services, patience) {{
+  when failed() {{
+    for service in services {{
+      stop service
+      start service
+      eventually within patience  ready(service)
+    }}
+  }}
+}}
+"""
+
+
+@dataclass(frozen=True)
+class LibraryFault:
+    """An incident as a `fault` block. It has the first kind of each blow."""
+
+    name: str
+    incident: Incident
+    finds: str
+
+    @property
+    def kinds(self) -> list[str]:
+        return [each.kinds[0] for each in self.incident.blows]
+
+    def lasting(self, milliseconds: int) -> LibraryFault:
+        """Return it with another length of its first blow."""
+        first, *rest = self.incident.blows
+        blows = (replace(first, length=milliseconds), *rest)
+        return replace(self, incident=replace(self.incident, blows=blows))
+
+    def lines(self, service: str = "service", callers: str = "callers") -> Iterator[str]:
+        """The steps follow each other, because a stop can take its whole grace period."""
+        is_dependency = self.incident.victim is Victim.DEPENDENCY
+        yield f"fault {self.name}({f'{service}, {callers}' if is_dependency else service}) {{"
+        steps = [step for each in self.incident.blows for step in _steps(each, service, callers)]
+        now = 0
+        for at, step in sorted(steps, key=lambda each: each[0]):
+            yield from [f"  wait {duration_text(at - now)}"] if at > now else ()
+            yield f"  {step}"
+            now = at
+        yield "}"
+
+
+def _steps(blow: Blow, service: str, callers: str) -> Iterator[tuple[int, str]]:
+    kind, target = blow.kinds[0], callers if blow.hits_callers else service
+    sides = iter((target, callers))
+    slots = {"links": f"links of {target}", "delay": duration_text(blow.delay)}
+    if kind in _STARTS:
+        yield blow.at, _STARTS[kind].format(target=target)
+    else:
+        yield (
+            blow.at,
+            FAULTS[kind].render(lambda e: next(sides) if e == "nodes" else slots.get(e, "")),
+        )
+    if blow.length:
+        yield blow.at + blow.length, f"{_ENDS.get(kind, 'heal')} {target}"
+
+
+GRACEFUL_RESTART = LibraryFault(
+    "graceful_restart", incidents.RESTART, "data or a job that is only in memory"
+).lasting(_SHORTEST_OUTAGE)
+BUSY_CRASH = LibraryFault(
+    "busy_crash",
+    incidents.BUSY_CRASH,
+    "an answer before the commit, or a job that is not done again. The pause lets work pile up",
+)
+NEW_CONTAINER = LibraryFault(
+    "new_container",
+    incidents.NEW_CONTAINER,
+    "data outside a volume. The variable forces the change",
+)
+START_ALONE = LibraryFault(
+    "callers_start_alone", incidents.START_ALONE, "a service that tries to connect only once"
+)
+OF_DEPENDENCIES = (
+    LibraryFault(
+        "callers_crash",
+        incidents.CALLERS_CRASH,
+        "a write that is acknowledged while it waits in a caller's memory",
+    ),
+    START_ALONE,
+    LibraryFault(
+        "long_outage",
+        incidents.LONG_OUTAGE,
+        "a dropped write, or a client that gives up reconnecting",
+    ),
+    LibraryFault("stall", incidents.STALL, "a retry after a timeout, or a drained pool"),
+    LibraryFault("slow_links", incidents.SLOW, "a timeout that is too short"),
+    LibraryFault("lost_replies", incidents.LOST_REPLIES, "a retry without a key"),
+    LibraryFault(
+        "lost_requests", incidents.RESET, "a lost message, such as the invalidation of a cache"
+    ),
+)
+"""In the order in which none hides the damage of an earlier one. A restart reconnects a caller and
+empties a cache, so those with restarts come first."""
+ALL = (GRACEFUL_RESTART, BUSY_CRASH, NEW_CONTAINER, *OF_DEPENDENCIES)
+
+
+def text() -> str:
+    blocks = ("\n".join((f"\n# Finds {each.finds}.", *each.lines(), "")) for each in ALL)
+    return "".join((_HEAD, *blocks, _TAIL))
+
+
+if __name__ == "__main__":
+    Path(sys.argv[1], "incidents.plan").write_text(text(), "utf-8")
