@@ -13,9 +13,12 @@ from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.syntax_printer import Sources
+from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
+DEFAULT_LOAD_SECONDS = 10
+"""The duration of a load whose own duration is not a literal."""
 COUNTED_LOAD_SECONDS = 3.0
 """The time in which faults are injected into a load that ends after a number of operations."""
 
@@ -103,6 +106,8 @@ class BaseScenario:
     """The names that the plan and its libraries declare."""
     suites: frozenset[str] = frozenset()
     """The workloads with a test command, as the scenario names them."""
+    concurrent_checks: frozenset[Span] = frozenset()
+    """The invariants across services that the plan has in a `together`."""
 
     @property
     def location(self) -> str:

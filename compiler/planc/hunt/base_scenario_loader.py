@@ -7,11 +7,18 @@ from __future__ import annotations
 import os
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import takewhile
 from pathlib import Path
 
 from planc import model as m
 from planc.errors import UsageError
-from planc.hunt.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load, Step
+from planc.hunt.base_scenario import (
+    COUNTED_LOAD_SECONDS,
+    DEFAULT_LOAD_SECONDS,
+    BaseScenario,
+    Load,
+    Step,
+)
 from planc.hunt.case_expansion import expand_cases
 from planc.hunt.check_selection import explain_checks, explain_flow_checks, explain_suites
 from planc.hunt.cluster_retention import retaining_steps
@@ -65,8 +72,6 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
 from planc_vocabulary.system_calls.paths import relative_path
 
-_DEFAULT_LOAD_SECONDS = 10.0
-"""The duration of a load whose own duration is not a literal."""
 _SETTLE_SECONDS = 5
 _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
@@ -127,6 +132,7 @@ def load_base_scenarios(
             omitted = "; ".join(f"`{e.text}`: {e.reason}" for e in base.notes if not e.is_checked)
             no_checks = f"it has no invariant{f' ({omitted})' if omitted else ''}"
             unused[base.location] = no_checks if is_loaded else _NO_LOAD
+    checked = _without_repetitions(checked, unused)
     variants = collect_cluster_variants(authored, trees, sources)
     services = (e for plan in authored for e in plan.declarations if isinstance(e, m.Service))
     params = frozenset(name for service in services for name, _ in service.params)
@@ -134,6 +140,22 @@ def load_base_scenarios(
         replace(base, variants=tuple(apply_cluster_variants(base, variants)), known_params=params)
         for base in checked
     ]
+
+
+def _without_repetitions(bases: list[BaseScenario], unused: dict[str, str]) -> list[BaseScenario]:
+    """Of the scenarios and cases of a stack that differ only in their faults, keep the last."""
+
+    def essence(base: BaseScenario) -> object:
+        parts = (base.steps, base.settings, base.declarations, base.own_schedule, base.upgrades)
+        return (base.plan, base.services, *parts) if base.is_stack else id(base)
+
+    kept = {essence(each): each for each in bases}
+    locations = {each.location for each in kept.values()}
+    for base in (each for each in bases if each.location not in locations):
+        unused[base.location] = (
+            f"without its faults, it is the same as {kept[essence(base)].location}"
+        )
+    return list(kept.values())
 
 
 def _plan_files(project: Project) -> list[Path]:
@@ -177,9 +199,11 @@ class _PlanLoader:
             unused[location] = "the values of its cases are not literals"
             bases = []
             names = PlanNamespace(self._facts.build, self._plan, node, scenario)
+            symbols = self._facts.build.analyzer.files[self._plan.path]
             for case, plan in self._expand(node, scenario):
                 model = plan.scenarios[index]
-                plain = with_loads_at_top(names.with_unambiguous_nodes(case), model, names.reserved)
+                case = names.with_unambiguous_nodes(case)
+                plain = with_loads_at_top(case, model, symbols, names.reserved)
                 is_loaded = any(isinstance(each, n.Run) for each in plain.body)
                 unused[location] = "it has no cluster" if is_loaded else _NO_LOAD
                 if is_loaded or in_stack:
@@ -285,6 +309,12 @@ class _PlanLoader:
             has_flow_checks=bool(flow_notes),
             operations=operations,
             suites=frozenset(suites),
+            concurrent_checks=frozenset(
+                each.span
+                for block in walk(self._file.tree)
+                if isinstance(block, n.Together)
+                for each in filter(is_cross_service_check, block.body)
+            ),
             declared_names=frozenset(
                 filter(
                     None,
@@ -345,6 +375,8 @@ class _Steps:
         self._has_faults = has_faults
         self._in_stack = in_stack
         self._is_guess = not any(map(is_declared, walk(scenario)))
+        set_up = takewhile(lambda each: not isinstance(each, n.Run), scenario.body)
+        self._awaited = [each.condition for each in set_up if isinstance(each, n.WaitUntil)]
         self._variables = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
 
     def add(self, statement: n.Node, *, is_target: bool) -> None:
@@ -380,13 +412,15 @@ class _Steps:
             and (self._has_faults or each.invariant)
             and each not in self._invariants
         )
-        seconds = (seconds_of(run.duration) or _DEFAULT_LOAD_SECONDS) if run.duration else None
+        seconds = (seconds_of(run.duration) or DEFAULT_LOAD_SECONDS) if run.duration else None
         return Load(run.workloads, seconds, run.rate, invariants)
 
     def _with_recovery_time(self, statement: n.Node) -> n.Node:
         """Adapt a statement after the load, so that the nodes have time to recover."""
         holds = holds_under_any_faults(statement, self._variables, self._has_faults)
-        holds = holds or (self._in_stack and is_recovery_check(statement))
+        # What worked before the load must work again.
+        has_held = isinstance(statement, n.Eventually) and statement.condition in self._awaited
+        holds = holds or (self._in_stack and (has_held or is_recovery_check(statement)))
         holds = holds and self._is_guess
         match statement:
             case n.Eventually(within=n.Name()) if holds and self._in_stack:
@@ -411,7 +445,7 @@ def _with_idle_period(scenario: n.Scenario) -> n.Scenario:
     body = scenario.body
     checks = (at for at, each in enumerate(body) if isinstance(each, n.Expect | n.Eventually))
     at = next(checks, len(body))
-    idle = n.Run(GENERATED, (), quantity(_DEFAULT_LOAD_SECONDS, "s"), None, ())
+    idle = n.Run(GENERATED, (), quantity(DEFAULT_LOAD_SECONDS, "s"), None, ())
     return with_fields(scenario, body=(*body[:at], idle, *body[at:]))
 
 

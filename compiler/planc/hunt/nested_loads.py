@@ -1,5 +1,5 @@
 """Replacement of the blocks around a `run` by one pass through them, so that `planc hunt` can use
-the load in a `repeat`, `for`, `find largest` or `when`.
+the load in a `repeat`, `for`, `find largest` or `when`. The blocks around checks go too.
 """
 
 from __future__ import annotations
@@ -8,6 +8,9 @@ from collections.abc import Collection, Iterator, Sequence
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.symbol_tables import FileSymbols
+from planc.hunt.base_scenario import DEFAULT_LOAD_SECONDS
+from planc.hunt.fault_blocks import steps_of
 from planc.hunt.fault_model import MIN_RECOVERY_SECONDS
 from planc.hunt.statement_filter import is_cross_service_check
 from planc.hunt.syntax_node_helpers import (
@@ -21,6 +24,7 @@ from planc.hunt.syntax_node_helpers import (
     unused_name,
 )
 from planc.syntax import nodes as n
+from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import substitute, walk, with_fields
 
 
@@ -28,19 +32,30 @@ def has_load(root: object) -> bool:
     return any(isinstance(each, n.Run) for each in walk(root))
 
 
-def with_loads_at_top(node: n.Scenario, model: m.Scenario, reserved: Collection[str]) -> n.Scenario:
+def with_loads_at_top(
+    node: n.Scenario, model: m.Scenario, file: FileSymbols, reserved: Collection[str]
+) -> n.Scenario:
     """Unwrap the blocks with loads. Variables get distinct names that are not `reserved`."""
-    return with_fields(node, body=tuple(_Unwrapper(node, model, reserved).block(node.body)))
+    return with_fields(node, body=tuple(_Unwrapper(node, model, file, reserved).block(node.body)))
 
 
 class _Unwrapper:
-    def __init__(self, node: n.Scenario, model: m.Scenario, reserved: Collection[str]) -> None:
+    def __init__(
+        self, node: n.Scenario, model: m.Scenario, file: FileSymbols, reserved: Collection[str]
+    ) -> None:
+        self._file = file
+        self._is_before_load = has_load(node)
+        self._open_loads: set[tuple[n.Name, ...]] = set()
+        self._repeated: set[n.Node] = set()
+        """The blocks of checks that have followed an open-ended load already."""
         self._taken = set(reserved)
         self._written = set(names_in(node))
         self._has_own_load = any(isinstance(each, n.Run) for each in node.body)
         # The model of a case has other offsets than its syntax, but the same order.
         starts = sorted(each.span.start for each in walk(node) if isinstance(each, n.When))
-        whens = sorted((e for e in m.walk(model) if isinstance(e, m.When)), key=lambda e: e.span)
+        # A loop over faults repeats its statements in the model, and may add a `when` of its own.
+        written = (e for e in m.walk(model) if isinstance(e, m.When) and e.condition.span != e.span)
+        whens = sorted({each.span: each for each in written}.values(), key=lambda e: e.span)
         self._constants = {
             start: bool(constant_folding.value_of(each.condition))
             for start, each in zip(starts, whens, strict=True)
@@ -57,12 +72,42 @@ class _Unwrapper:
                     statement = with_fields(statement, name=new)
                     pending = [_renamed(each, old, new) for each in pending]
                 self._taken.add(statement.name.id)
-            inner = self._one_pass(statement) if self._is_tested_load(statement) else None
-            if isinstance(statement, n.Together) and all(
-                map(is_cross_service_check, statement.body)
-            ):
-                inner = statement.body
-            yield from (statement,) if inner is None else self.block(inner)
+            if isinstance(statement, n.Run):
+                yield from self._load(statement)
+            elif isinstance(statement, n.FaultCall):
+                yield from self._fault_block(statement)
+            elif isinstance(statement, n.Together) and all(map(_is_bounded, statement.body)):
+                yield from statement.body
+            else:
+                inner = self._one_pass(statement) if self._is_tested_load(statement) else None
+                yield from (statement,) if inner is None else self.block(inner)
+
+    def _load(self, run: n.Run) -> Iterator[n.Run]:
+        """Without its faults, a load that lasts as long as they do needs a duration, and is the
+        same as the next such load.
+        """
+        self._is_before_load = False
+        models = (getattr(self._file.find(each.id), "model", None) for each in run.workloads)
+        if run.duration or not any(isinstance(e, m.Workload) and not e.operations for e in models):
+            yield run
+            return
+        body = tuple(each for each in run.body if not any(map(is_fault, walk(each))))
+        if body or run.workloads not in self._open_loads:
+            self._open_loads.add(run.workloads)
+            self._repeated.clear()
+            yield with_fields(run, body=body, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
+
+    def _fault_block(self, call: n.FaultCall) -> Iterator[n.Node]:
+        steps = steps_of(call, self._file, is_set_up=self._is_before_load)
+        if steps is None:
+            yield call
+        elif self._is_before_load:
+            # The hunt checks nothing before the load, but must wait for the same conditions.
+            for each in self.block(steps):
+                yield _as_wait(each) if isinstance(each, n.Eventually) else each
+        elif call not in self._repeated:
+            self._repeated.update([call] if self._open_loads else ())
+            yield from self.block(steps)
 
     def _is_tested_load(self, block: n.Node) -> bool:
         """Beside another load, a block without faults and checks is setup, and stays whole."""
@@ -73,6 +118,10 @@ class _Unwrapper:
         match block:
             case n.RepeatTimes():
                 return block.body
+            case n.For() if is_fault_loop(block):
+                first = next(passes(block))
+                word = with_fields(_first(first.values), span=GENERATED)
+                return (n.Let(GENERATED, block.name, word), *first.body)
             case n.For(generated=None):
                 return (n.Let(GENERATED, block.name, _first(block.values)), *block.body)
             case n.For():
@@ -88,6 +137,15 @@ class _Unwrapper:
                 self._has_own_load = any(isinstance(each, n.Run) for each in branch)
                 return (n.WaitUntil(GENERATED, condition, within), *branch)
         return None
+
+
+def _is_bounded(step: n.Node) -> bool:
+    """Return whether a check waits by itself, so that it may as well follow another."""
+    return isinstance(step, n.Eventually) or is_cross_service_check(step)
+
+
+def _as_wait(check: n.Eventually) -> n.Node:
+    return check if check.invariant else n.WaitUntil(GENERATED, check.condition, check.within)
 
 
 def _renamed(statement: n.Node, old: n.Name, new: n.Name) -> n.Node:

@@ -279,7 +279,7 @@ class _Staging:
         if incident is incidents.RESTART and not victim.is_stock:
             yield f"expect not {node}.killed"
         if is_down:
-            callers = self._callers if incident is incidents.START_ALONE else []
+            callers = self._callers if any(each.hits_callers for each in incident.blows) else []
             yield from map(_ready, (victim, *callers))
         if (is_down or incident.is_idle) and is_repeatable(self.base):
             yield self._load(_REPLICA_TAIL if victim.roles and len(victim.nodes) > 1 else _TAIL)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
@@ -96,7 +96,7 @@ class _PlanPrinter:
         flushed = base.fault_models if trial.is_flushed else ()
         body += [f'exec "{FLUSH}" on {each.cluster}' for each in flushed]
         loop_start = base.steps[base.target_index - 1] if trial.exploration else None
-        for step in steps:
+        for step in self._grouped(steps):
             if step is base.target_load:
                 body += self._earlier_rounds(steps[[e is step for e in steps].index(True) + 1 :])
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
@@ -105,6 +105,16 @@ class _PlanPrinter:
         body += ["heal"] if trial.reports_rounds else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
+
+    def _grouped(self, steps: Sequence[Step]) -> Iterator[Step]:
+        """The last checks take their whole bound, so they stay as concurrent as in the plan."""
+        concurrent = () if self._trial.exploration else self._trial.base.concurrent_checks
+        for is_concurrent, group in groupby(
+            steps, lambda e: getattr(e, "span", None) in concurrent
+        ):
+            some = tuple(group)
+            checks = tuple(each for each in some if isinstance(each, n.Expect))
+            yield from [n.Together(GENERATED, checks)] if is_concurrent and some[1:] else some
 
     def _earlier_rounds(self, checks: Sequence[Step]) -> Iterator[str]:
         for each in self._trial.earlier:

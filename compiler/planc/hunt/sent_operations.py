@@ -40,6 +40,8 @@ class SentOperation:
     """The same with the largest values that the workload sends."""
     checks_itself: bool = False
     """Whether it is a flow with an `expect`."""
+    sends: tuple[str, ...] = ()
+    """The operations that it calls if it is a flow, also through other flows."""
 
 
 def sent_operations(
@@ -91,7 +93,15 @@ def _of_workload(
             (*common, *own, *usual),
             (*common, *own, *large),
             any(isinstance(each, m.FlowExpect) for each in steps),
+            _called(client, operation.name),
         )
+
+
+def _called(client: m.Client, flow: str) -> tuple[str, ...]:
+    calls, found = {each.name: each.calls for each in client.operations}, [flow]
+    for each in found:
+        found += (name for name in calls.get(each, ()) if name not in found)
+    return tuple(found[1:])
 
 
 def _is_common(setting: n.Node) -> bool:

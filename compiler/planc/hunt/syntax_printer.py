@@ -125,6 +125,8 @@ class SyntaxPrinter:
                 return self._fault(node)
             case n.CallStatement(call=call):
                 return text(call)
+            case n.Together(body=body):
+                return "\n".join(("together {", *map(text, body), "}"))
             case n.Wait(duration=duration):
                 return f"wait {text(duration)}"
             case n.Binary(op=op, left=left, right=right):

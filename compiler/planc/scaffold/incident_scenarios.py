@@ -23,8 +23,8 @@ _LEAD = "500ms"
 _FIRST_LOAD = "1s"
 """Without it, every update might meet an incident, so that none would be acknowledged."""
 _TRIAL_LOAD = "4s"
-_DEFAULT_TIMEOUT, _SECONDS_PER_INCIDENT, _FINAL_SECONDS = 600, 10, 120
 _READY_PER_LINE = 8
+_DEFAULT_TIMEOUT, _SECONDS_PER_INCIDENT, _FINAL_SECONDS = 600, 10, 120
 
 
 @dataclass(frozen=True)
@@ -74,9 +74,10 @@ class IncidentScenarios:
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
         self._crashed = [each for each in self._targets if each in self._own]
-        # A long outage restarts a dependency already.
-        self._restarted = [each for each in self._targets if each not in self._callers]
         self._replaced = list(filter(self._may_hold_data, self._targets))
+        # A long outage and a new container include a graceful restart.
+        covered = {*self._callers, *(() if self._lacks(library.NEW_CONTAINER) else self._replaced)}
+        self._restarted = [each for each in self._targets if each not in covered]
 
         is_free = names.reserve([library.REPAIR, *(each.name for each in library.ALL)])
         alias = "" if is_free else names.unique("incidents")
@@ -195,6 +196,7 @@ class IncidentScenarios:
         return [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
 
     def _probes(self) -> list[str]:
+        # With one `ready` for a list, a failure would not show which service it concerns.
         ready = [f"ready({self._names.group(each)})" for each in self._services]
         starts = range(0, len(ready), _READY_PER_LINE)
         conditions = [" and ".join(ready[at : at + _READY_PER_LINE]) for at in starts]

@@ -125,6 +125,7 @@ OPENING = (
     Incident("replaces a stalled leader", Victim.REPLICATED, (Blow(_STALLED, 8000),)),
     LONG_OUTAGE,
     Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 500),)),
+    CALLERS_CRASH,
     START_ALONE,
     Incident(
         "loses power",

@@ -34,6 +34,8 @@ class ScenarioParts:
         self._sources = dict(subject.base.sources)
         self._text = SyntaxPrinter(self._sources).text
         self._workloads: dict[str, n.Node] = {}
+        self._origins: dict[str, SentOperation] = {}
+        self._in_flows = {name for each in subject.base.operations for name in each.sends}
         self.warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
         self.operation = self._workload("one", subject.operation, 1)
 
@@ -46,6 +48,9 @@ class ScenarioParts:
         waits = [each for each in checks if is_readiness(each)]
         rest = [each for each in checks if not is_readiness(each)]
         before = (*base.steps[: base.target_index], *self._other_operations(checks), *before)
+        loads = [e for step in (*before, target) if isinstance(step, Load) for e in step.workloads]
+        sent = set(names_in((*loads, *(script or ()))))
+        rest = [each for check in rest for each in self._for_each_sender(check, sent)]
         base = replace(
             base, steps=(*before, target, *waits, *self._follow_up(), *rest, *self._later_flows())
         )
@@ -132,17 +137,45 @@ class ScenarioParts:
         for part in walk(step):
             is_keyless = isinstance(part, n.ExpectHistory) and not self._subject.operation.uses_keys
             workload = getattr(part, "workload", None)
-            if workload and (is_keyless or isinstance(part, n.OperationSelection)):
-                text = re.sub(rf"\s+of\s+{re.escape(workload.id)}\b", "", text)
+            is_general = isinstance(part, n.OperationSelection) and not self._is_narrowed(part)
+            if workload and (is_keyless or is_general):
+                text = _with_workload(text, workload.id, "")
         return step if text == original else self.parse([text])[0]
+
+    def _is_narrowed(self, selection: n.OperationSelection) -> bool:
+        """Return whether `of` keeps flows out of a check. They may change what they create."""
+        return selection.workload is not None and selection.operation.id in self._in_flows
+
+    def _for_each_sender(self, check: n.Node, sent: Collection[str]) -> Iterator[n.Node]:
+        """Repeat a narrowed check for each workload that stands for the one after its `of`."""
+        selections = (each for each in walk(check) if isinstance(each, n.OperationSelection))
+        selection = next(filter(self._is_narrowed, selections), None)
+        if selection is None or selection.workload is None:
+            yield check
+            return
+        own, wanted = selection.workload.id, selection.operation.id
+        yield from [check] if own in sent else ()
+        for each, origin in self._origins.items():
+            if each in sent and origin.workload == own and wanted in (origin.name, *origin.sends):
+                copies = self.parse([_with_workload(self._text(check), own, each)])
+                yield from filter(self._applies, copies)
 
     def _other_operations(self, checks: Sequence[n.Node]) -> Iterator[Load]:
         """Yield the loads of the other operations that the checks are about."""
         subject = self._subject
-        named = {e.operation.id for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)}
+        sent = [subject.operation, subject.warm_up]
+        selections = [e for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)]
         for each in subject.base.operations:
-            if each.name in named - {subject.operation.name, subject.warm_up.name}:
-                yield self._workload("some", each, _SOME)
+            for selection in selections:
+                if self._serves(each, selection) and not any(
+                    self._serves(e, selection) for e in sent
+                ):
+                    sent.append(each)
+                    yield self._workload("some", each, _SOME)
+
+    def _serves(self, operation: SentOperation, selection: n.OperationSelection) -> bool:
+        is_selected = selection.workload is None or selection.workload.id == operation.workload
+        return is_selected and selection.operation.id in (operation.name, *operation.sends)
 
     @property
     def has_checks(self) -> bool:
@@ -184,6 +217,9 @@ class ScenarioParts:
         self, prefix: str, operation: SentOperation, count: int, *, is_large: bool = False
     ) -> Load:
         base = self._subject.base
+        if prefix == "some" and self._is_checked_by_workload(operation):
+            # A check of the interrupted operation alone might have nothing to compare.
+            prefix, count, is_large = "one", 1, False
         is_shared = sum(each.name == operation.name for each in base.operations) > 1
         label = f"{operation.name}_of_{operation.workload}" if is_shared else operation.name
         identifier = re.sub(r"\W", "_", f"{prefix}_{label}")
@@ -193,7 +229,13 @@ class ScenarioParts:
         body = "\n  ".join([*lines, f"mix {operation.name} 100%", f"operations {count}"])
         text = f"workload {identifier} on {operation.cluster} {{\n  {body}\n}}"
         self._workloads.setdefault(identifier, self._file(text).declarations[0])
+        self._origins[identifier] = operation
         return Load((name(identifier),), None, None, ())
+
+    def _is_checked_by_workload(self, operation: SentOperation) -> bool:
+        parts = walk(tuple(self._subject.base.step_nodes()))
+        selections = (each for each in parts if isinstance(each, n.OperationSelection))
+        return any(self._is_narrowed(e) and self._serves(operation, e) for e in selections)
 
     def parse(self, statements: Iterable[str]) -> tuple[n.Node, ...]:
         indented = "".join(f"  {line}\n" for each in statements for line in each.splitlines())
@@ -207,6 +249,10 @@ class ScenarioParts:
         tree, problems = parse(from_text(text, path))
         assert not problems, (text, problems)
         return tree
+
+
+def _with_workload(check: str, old: str, new: str) -> str:
+    return re.sub(rf"\s+of\s+{re.escape(old)}\b", new and f" of {new}", check)
 
 
 def is_readiness(step: n.Node) -> bool:

@@ -1,0 +1,181 @@
+"""The scenarios that `planc init` prints for a stack, and what a hunt makes of them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+import yaml
+
+from planc import pipeline
+from planc.cli.main import main
+from planc.format import format_source
+from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.opening import episodes
+from planc.hunt.plan_printer import print_plan
+from planc.hunt.points.scenario_parts import ScenarioParts
+from planc.hunt.points.subjects import subjects_of
+from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_executor import compile_plan
+from planc.hunt.trial_generator import TrialGenerator
+from planc.project.project import Project
+from planc.scaffold.incident_scenarios import Exercise, IncidentScenarios
+from planc.scaffold.stack_facts import StackFacts
+from planc.scaffold.stack_names import StackNames
+from planc.vocabulary.faults import FAULTS
+from planc_vocabulary.compose.loader import load_stack
+
+LINKS = [("web", "db"), ("web", "cache"), ("worker", "db")]
+DECLARATIONS = """
+client account over http on port 80 {
+  sign_up() POST "/users"
+  log_in() POST "/login" returns json.token
+}
+client shop over http on port 80 {
+  auth once call account.log_in()
+  create(other n) POST "/orders" json { item: n } returns json.id
+  update(id, other n) PUT "/orders/{id}" json { item: n }
+  items() GET "/orders" returns json
+  change(other n, other m) flow {
+    let id = call create(n)
+    wait 1s
+    call update(id, m)
+  }
+}
+workload creations on WEB {
+  client shop
+  mix create 100%
+}
+workload changes on WEB {
+  client shop
+  mix change 100%
+}
+"""
+STORED = "by n appears exactly once in call shop.items() on WEB within 5s"
+EXERCISE = Exercise(
+    set_up=["call account.sign_up() on WEB has code < 500", "call shop.items() on WEB"],
+    workloads=["creations", "changes"],
+    probes=["call shop.create(unique_number()) on WEB has code >= 300 and code < 400"],
+    waits=[],
+    checks=[
+        f"expect every acknowledged shop.create of creations {STORED}",
+        f"expect every acknowledged shop.update {STORED}",
+    ],
+    gaps=[],
+    job_seconds=0.5,
+    writers=frozenset({"web", "db"}),
+    reached=frozenset({"web", "db", "cache"}),
+)
+IDLE = Exercise((), (), (), (), (), (), 0, frozenset(), frozenset())
+SHAPES: dict[str, dict[str, Any]] = {
+    "usual": {},
+    "one service": {"links": []},
+    "without load": {"exercise": IDLE, "is_observed": False},
+    "with a gap": {"exercise": replace(EXERCISE, gaps=['expect reached "a write"'])},
+    "slow start": {"start_work": {"web": 9.0}, "start_seconds": {"web": 50.0}},
+    "a cycle": {"links": [*LINKS, ("worker", "web"), ("web", "worker")]},
+    "names of the library": {"links": [("web", "stall"), ("web", "target"), ("web", "recovery")]},
+    "a keyword": {"links": [("web", "all"), ("web", "my-db")]},
+    "many services": {"links": [("web", f"part{each}") for each in range(12)]},
+}
+
+
+def write(
+    root: Path, exercise: Exercise = EXERCISE, *, is_trial: bool = False, **known: Any
+) -> tuple[str, list[str]]:
+    """Write a project, and return its plan and the summary."""
+    facts = StackFacts(**{"is_observed": True, "links": LINKS, **known})
+    services: dict[str, Any] = {"web": {"image": "web", "ports": ["80:80"]}}
+    for client, server in facts.links:
+        services.setdefault(server, {"image": "postgres" if server == "db" else "other"})
+        services.setdefault(client, {"image": "other"})
+    for client, server in facts.links[:3]:
+        services[client].setdefault("depends_on", []).append(server)
+    (root / "compose.yaml").write_text(yaml.safe_dump({"services": services}))
+    (root / "planc.yaml").write_text("backend: docker\n")
+    stack = load_stack(str(root), ["compose.yaml"])
+    names = StackNames(stack)
+    scenarios = IncidentScenarios(stack, facts, names, exercise)
+    lines = ['plan "p"', names.aliased('use "compose.yaml"'), *[scenarios.use] * (not is_trial)]
+    lines += [DECLARATIONS] if exercise.workloads else []
+    lines += scenarios.trial_lines() if is_trial else scenarios.lines()
+    text = format_source("\n".join(lines).replace("WEB", names.group("web")))
+    (root / "plans").mkdir(exist_ok=True)
+    (root / "plans/stack.plan").write_text(text)
+    return text, scenarios.summary()
+
+
+def hunted(root: Path) -> BaseScenario:
+    [base] = load_base_scenarios(Project.find(root), ["plans/stack.plan"], "docker")
+    return base
+
+
+def compiled(root: Path, trial: Trial) -> str:
+    text = print_plan(trial)
+    compile_plan(Project.find(root), PlanFile("plans/found/a.plan", text), root / "test_trial.py")
+    return text
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_each_shape_of_stack_gets_a_clean_plan_and_one_hunt(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], shape: str
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    write(tmp_path, is_trial=True, **SHAPES[shape])
+    assert list(pipeline.check(root=tmp_path).diagnostics) == []
+    write(tmp_path, **SHAPES[shape])
+    main(["lint", "--output-format", "concise"])
+    assert capsys.readouterr().out == ""
+    generator = TrialGenerator(None, (), lambda _: None)
+    compiled(tmp_path, generator.generate(hunted(tmp_path), Random(0)))
+
+
+def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path: Path) -> None:
+    text, summary = write(tmp_path, links=[("web", "api"), ("api", "db"), ("worker", "db")])
+    assert "restart_if_failed([api, web, worker], patience)" in text
+    assert summary[:3] == [
+        "incidents of api, web, worker: busy_crash",
+        "incidents of worker: graceful_restart",
+        "incidents of db, web: new_container",
+    ]
+
+
+def test_a_fault_that_the_engine_lacks_is_left_out_with_the_reason(tmp_path: Path) -> None:
+    text, summary = write(tmp_path, missing={FAULTS["slow"].capability: "no netem"})
+    assert "slow_links" not in text
+    assert "no slow_links, which this engine cannot inject: no netem" in summary
+
+
+def test_a_dependency_stays_away_until_its_slowest_caller_needs_it(tmp_path: Path) -> None:
+    text, _ = write(tmp_path, start_work={"web": 8.0})
+    assert "  start callers\n  wait 11900ms\n  start target\n" in text
+    assert "[callers_crash, callers_start_alone_slowly, " in text
+
+
+def test_a_hunt_keeps_the_set_up_the_login_and_each_check_once(tmp_path: Path) -> None:
+    write(tmp_path)
+    base = hunted(tmp_path)
+    assert [each.is_checked for each in base.notes] == [True] * 4
+    text = compiled(tmp_path, next(episodes(base, (), "docker")))
+    assert "auth once call account.log_in()" in text
+    assert text.count("wait until call account.sign_up()") == 1
+    assert text.index("account.sign_up() on") < text.index("run creations")
+    assert text.count("together {") == 1
+    assert "planc/incidents" not in text
+
+
+@pytest.mark.parametrize("operation", ["create", "change"])
+def test_at_failure_points_a_check_leaves_out_the_records_that_flows_change(
+    tmp_path: Path, operation: str
+) -> None:
+    write(tmp_path)
+    subject = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == operation)
+    parts = ScenarioParts(subject, ())
+    text = compiled(tmp_path, Trial(parts.base([parts.warm_up], parts.operation), (), None, 0))
+    assert "shop.create of one_create by n" in text
+    assert "shop.create by n" not in text
+    assert "mix        change 100%" in text
