@@ -22,6 +22,7 @@ from planc.hunt.syntax_node_helpers import GENERATED, group, name, names_in, unu
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, walk
+from planc.vocabulary.keywords import TARGET_WORDS
 
 
 class PlanNamespace:
@@ -103,6 +104,7 @@ class PlanNamespace:
                 short = each.rpartition(".")[2]
                 # A node of a case may not exist in the model of the whole scenario.
                 is_bare = each == short and (each in bare or model.cluster in own)
+                is_bare &= short not in TARGET_WORDS
                 nodes[each] = short if is_bare or short == cluster else f"{cluster}.{short}"
         for model in models:
             yield replace(

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from planc.vocabulary.keywords import TARGET_WORDS
 from planc_vocabulary.compose.stack import Stack, plan_name
 
-_KEYWORDS = {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
-"""A service with such a name can be a target only after an alias."""
 _PARAMETERS = {"id", "m", "n", "result", "found", "shown", "copies", "left"}
 """A service with such a name would hide a variable of the generated lookups."""
 
@@ -17,7 +16,7 @@ class StackNames:
 
     def __init__(self, stack: Stack) -> None:
         self._taken = set(map(plan_name, stack.services))
-        self._alias = self.unique("stack") if self._taken & (_KEYWORDS | _PARAMETERS) else ""
+        self._alias = self.unique("stack") if self._taken & (TARGET_WORDS | _PARAMETERS) else ""
 
     def aliased(self, use: str) -> str:
         return f"{use} as {self._alias}" if self._alias else use

@@ -9,6 +9,11 @@ from planc_vocabulary.severities import SEVERITIES as SEVERITIES
 
 CLIENT_PROTOCOLS = tuple(PROTOCOLS)
 
+TARGET_WORDS = frozenset(
+    {"all", "any", "each", "false", "if", "none", "not", "others", "true", "zone"}
+)
+"""A cluster or a node with such a name can be a target only after an alias."""
+
 ROUTES = ("any", "sticky", "leader", "each")
 
 DISTRIBUTIONS = ("uniform", "zipf", "latest", "sequential")
