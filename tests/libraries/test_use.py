@@ -112,7 +112,7 @@ def test_diff_sees_into_a_library(tmp_path: Path) -> None:
 
 def test_every_starter_is_short_and_clean(tmp_path: Path) -> None:
     files = {f"plans/{name}.plan": path.read_text() for name, path in starters().items()}
-    assert set(bundled_libraries.names()) - set(starters()) == {"incidents"}
+    assert set(bundled_libraries.names()) - set(starters()) == {"incidents", "stores"}
     assert max(len(text.splitlines()) for text in files.values()) <= 20
     assert list(pipeline.check(root=write(tmp_path, files)).diagnostics) == []
 

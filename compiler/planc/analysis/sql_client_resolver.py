@@ -14,7 +14,19 @@ from planc.analysis.tls_settings_resolver import tls_words
 from planc.syntax import nodes as n
 
 _MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
-_FIELDS = ("name", "ip", "ip6", "port", "data", "env", "user", "password", "database")
+_FIELDS = (
+    "name",
+    "ip",
+    "ip6",
+    "port",
+    "data",
+    "env",
+    "user",
+    "password",
+    "database",
+    "passwords",
+    "files",
+)
 _NODE = Local("word", "any", fields=_FIELDS, what="field of the node")
 """The fields of the target node that connection arguments can use."""
 

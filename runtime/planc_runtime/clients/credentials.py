@@ -2,16 +2,46 @@
 
 from __future__ import annotations
 
+import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from string import Template
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+from urllib.parse import unquote
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.node import Launch
+
+POSTGRES, MYSQL, MONGODB, REDIS = "PostgreSQL", "MySQL", "MongoDB", "Redis"
+_PRODUCTS = {
+    POSTGRES: re.compile(r"postg|pgsql|(^|_)pg", re.I),
+    MYSQL: re.compile(r"mysql|maria", re.I),
+    MONGODB: re.compile(r"mongo", re.I),
+    REDIS: re.compile(r"redis|valkey", re.I),
+}
+_ANY_DATABASE = re.compile(r"(^|_)db|database|datasource|sql|connection_?string", re.I)
+_URL = re.compile(
+    r"(?:(?P<scheme>[\w+:-]+)://)?(?P<user>[^:/@\s]*):(?P<password>[^\s?]+)@(?P<rest>\S*)"
+)
+_SETTING = r"(?i)(?:^|[\s;?&])(?:{})\s*=\s*(?:'([^']*)'|([^\s;&]*))"
+_PASSWORD_VARIABLE = re.compile(r"(.*?)(?:PASSWORD|PASSWD|PASS|PWD)", re.I)
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceLogin:
+    """A login to a database that a variable of a service holds, such as `DATABASE_URL`."""
+
+    service: str
+    variable: str
+    product: str
+    """Empty if the variable does not tell."""
+    user: str
+    password: str = field(repr=False)
+    database: str = ""
+    """The database that the variable names, or in which it says that the user is defined."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +62,61 @@ def environment_of(launch: Launch) -> dict[str, str]:
                 text = Path(mount.source).read_text("utf-8") if mount.source else mount.content
                 env.setdefault(name.removesuffix("_FILE"), (text or "").rstrip("\n"))
     return env
+
+
+def logins_of(nodes: Iterable[Any]) -> tuple[ServiceLogin, ...]:
+    """Return the logins to databases that the variables of some nodes hold."""
+    launches = {each.service.name.rpartition(".")[2]: each.launch for each in nodes if each.launch}
+    return tuple(e for name, one in launches.items() for e in _logins(name, environment_of(one)))
+
+
+def logins_to(product: str, logins: Iterable[ServiceLogin]) -> list[ServiceLogin]:
+    """Return the logins that may be meant for a product, with those that name it first."""
+    found = [each for each in logins if each.product in (product, "")]
+    return sorted(found, key=lambda each: not each.product)
+
+
+def passwords_of(logins: Iterable[ServiceLogin]) -> dict[str, dict[str, str]]:
+    """Return the value of `node.passwords`: the password of each service and variable."""
+    found: dict[str, dict[str, str]] = {}
+    for each in logins:
+        found.setdefault(each.service, {})[each.variable] = each.password
+    return found
+
+
+def _logins(service: str, env: Mapping[str, str]) -> Iterator[ServiceLogin]:
+    by_capitals = {name.upper(): value for name, value in env.items()}
+    for name, value in env.items():
+        scheme = value.partition("://")[0] if "://" in value else ""
+        product = _product(scheme) or _product(name)
+        if not (product or _ANY_DATABASE.search(name)):
+            continue
+        if variable := _PASSWORD_VARIABLE.fullmatch(name):
+            start = variable[1].upper()
+            users = (by_capitals.get(start + each) for each in ("USER", "USERNAME", "USER_NAME"))
+            user = next(filter(None, users), "root" if start.endswith("ROOT_") else "")
+            names = (by_capitals.get(start + each) for each in ("DATABASE", "DB", "NAME"))
+            yield ServiceLogin(service, name, product, user, value, next(filter(None, names), ""))
+        elif password := _setting(value, "password|pwd"):
+            user = _setting(value, "user|username|user id|uid")
+            yield ServiceLogin(
+                service, name, product, user, unquote(password) if scheme else password
+            )
+        elif url := _URL.match(value):
+            decode = unquote if scheme else str
+            path = url["rest"].partition("?")[0].partition("/")[2]
+            parts = url["user"], url["password"], _setting(value, "authSource") or path
+            yield ServiceLogin(service, name, product, *map(decode, parts))
+
+
+def _product(text: str) -> str:
+    return next((name for name, pattern in _PRODUCTS.items() if pattern.search(text)), "")
+
+
+def _setting(text: str, names: str) -> str:
+    """Return a value from a connection string or from the query of a URL."""
+    found = re.search(_SETTING.format(names), text)
+    return "" if found is None else found[1] or found[2] or ""
 
 
 def credential_variables(env: Mapping[str, str]) -> dict[str, str]:
@@ -99,6 +184,12 @@ def of_rabbitmq(env: Mapping[str, str]) -> Credentials:
     """The database is the virtual host."""
     defaults = {"USER": "guest", "PASS": "guest", "VHOST": "/"}
     return Credentials(*(env.get(f"RABBITMQ_DEFAULT_{k}") or v for k, v in defaults.items()))
+
+
+def of_product(product: str, env: Mapping[str, str], command: Sequence[str]) -> Credentials:
+    if product == REDIS:
+        return of_redis(env, command)
+    return {POSTGRES: of_postgres, MYSQL: of_mysql, MONGODB: of_mongodb}[product](env)
 
 
 def of_driver(driver: str, env: Mapping[str, str]) -> Credentials:

@@ -55,6 +55,17 @@ class ReplyParser:
         return RedisReply(None, str(value)) if type(value) is ErrorString else RedisReply(value)
 
 
+def parse_replies(data: bytes, at: int) -> tuple[list[Any], int]:
+    """Return the complete replies from an offset on, and their end. An error is an ErrorString."""
+    found = []
+    try:
+        while True:
+            value, at = _read(data, at)
+            found.append(value)
+    except Incomplete:
+        return found, at
+
+
 def parse_string_reply(data: bytes) -> str:
     """Parse a complete reply that is a single string. Raises ValueError for any other reply."""
     size = len(data)

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.clients.credentials import ServiceLogin
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
@@ -52,6 +53,10 @@ class Endpoint:
     """The values of the service's parameters."""
     command: tuple[str, ...] = field(default=(), compare=False, repr=False)
     """The command line that the plan or the Compose file gives the node."""
+    logins: tuple[ServiceLogin, ...] = field(default=(), compare=False, repr=False)
+    """The logins to databases in the variables of all services, for clients that may need them."""
+    inspector: str = field(default="", compare=False, repr=False)
+    """See `Placement.inspector`."""
     is_replica: Callable[[], bool] | None = field(default=None, compare=False, repr=False)
     """Returns whether the node was last seen as a replica. None if the client may use replicas."""
     cluster_tag: ClusterTag = field(default=NO_CLUSTER, compare=False, repr=False, kw_only=True)

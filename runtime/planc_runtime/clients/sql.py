@@ -12,7 +12,7 @@ from dataclasses import asdict, replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.credentials import of_driver
+from planc_runtime.clients.credentials import of_driver, passwords_of
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.exchange_text import request_text
 from planc_runtime.clients.outcome import build_reply, class_of_unreadable
@@ -35,6 +35,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.sql_row import Row
+from planc_runtime.plan.nodeset import Records
 from planc_vocabulary.operation_verbs import STEPS
 
 DRIVER = f"{Driver.__module__}:{Driver.__name__}"
@@ -153,7 +154,8 @@ class SqlTransport:
             return
         assert self._spec.connect is not None
         node = endpoint.names["node"] | asdict(of_driver(self._spec.driver or "", endpoint.env))
-        node["env"] = endpoint.env
+        node |= {"env": endpoint.env, "files": endpoint.inspector}
+        node["passwords"] = passwords_of(endpoint.logins)
         try:
             given = self._spec.connect({"node": node, "tls": endpoint.names["tls"]})
         except LookupError as missing:
@@ -254,6 +256,9 @@ class SqlTransport:
             self._require(result, statement)
             columns, rows, changed = Rows(*result)
             named = [Row.of(columns, row) for row in rows]
+            if not named and job.operation.returns is not None:
+                # `rows.item` is then an empty list instead of an error.
+                named = Records()
             seen = {"rows": named, "changed": changed}
         return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 

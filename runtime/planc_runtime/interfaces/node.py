@@ -55,6 +55,8 @@ class Placement:
     memory, it is shared with the processes that generate load."""
     balancers: Mapping[int, tuple[Balancer, ...]] = field(default_factory=dict)
     """The addresses through which users reach each port number of the node's cluster, if any."""
+    inspector: str = ""
+    """The address of a `NodeInspector`, if the node has a file system of its own."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -33,6 +33,7 @@ from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
 from planc_runtime.backends.docker.images.store import ImageStore
+from planc_runtime.backends.docker.inspection_server import InspectionServer
 from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
@@ -102,6 +103,7 @@ class DockerWorld(WatchedWorld):
         self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
         self._exit_tasks: set[asyncio.Task[None]] = set()
         self._network: ContainerNetwork | None = None
+        self._inspections = InspectionServer(settings.directory.absolute(), self._nodes)
         self._loop = asyncio.get_running_loop()
         self._began = self._loop.time()
 
@@ -135,6 +137,7 @@ class DockerWorld(WatchedWorld):
             self._engine, self._run_labels, image, names, self._settings.seed
         )
         self._network = network
+        await self._inspections.start()
         self._holders = NetworkHolders(self._engine, self._run_labels, image, network, names)
         self._specs = SpecBuilder(
             self._settings,
@@ -203,6 +206,7 @@ class DockerWorld(WatchedWorld):
             data=data,
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=address6,
+            inspector=self._inspections.address_of(name),
         )
         self._name_host(name, address, address6, is_node=True)
         self._holders.add(name)
@@ -448,6 +452,7 @@ class DockerWorld(WatchedWorld):
             # exits.
             self._reaper.disconnect()
             self._watch.close()
+            self._inspections.close()
             if self._steps is not None:
                 self._steps.close()
             if self._network is not None:

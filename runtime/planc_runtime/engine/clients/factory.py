@@ -9,7 +9,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.credentials import command_of, environment_of
+from planc_runtime.clients.credentials import command_of, environment_of, logins_of
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.cookie_headers import fixed_headers, with_cookie_headers
@@ -209,6 +209,8 @@ class ClientFactory:
             tls_config = self.certificates.for_client(client, name) if secured else None
             place = node.name, node.host, port, node.ip6
             settings, kind = {**_settings(node), "machine": node.machine}, clients.Endpoint
+            if client.over == "sql" or client.folder == BUNDLED_FOLDER:
+                settings["logins"] = logins_of(self.topology.nodes())
             if _needs_primary(client, node, listed) and self._is_whole_cluster(client, node, nodes):
                 settings["is_replica"] = partial(_is_replica, node, nodes)
             if (link := node.placement.address_link) is not None:
@@ -244,7 +246,7 @@ class ClientFactory:
 
 def _settings(node: ClusterNode) -> dict[str, Any]:
     """Return the fields of an endpoint that give its cluster, and how its node was started."""
-    found: dict[str, Any] = {"cluster_tag": node.cluster_tag}
+    found: dict[str, Any] = {"cluster_tag": node.cluster_tag, "inspector": node.placement.inspector}
     if (launch := node.launch) is None:
         return found
     params = dict(launch.info.params)

@@ -85,5 +85,5 @@ class RemoteTransport:
 def _endpoint_fields(endpoint: Endpoint) -> tuple[Any, ...]:
     address6 = endpoint.address6 if isinstance(endpoint.address6, str) else None
     place = endpoint.node, endpoint.address, endpoint.port, address6
-    settings = endpoint.env, endpoint.params, endpoint.command
+    settings = endpoint.env, endpoint.params, endpoint.command, endpoint.logins
     return *place, None, endpoint.data, endpoint.tls, *settings

@@ -1,0 +1,117 @@
+"""One form for the contents of all databases. A collection or a family of keys is a table too."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from functools import cached_property
+from typing import Any
+
+Place = tuple[str | int, ...]
+"""A column, followed by the keys and indexes that lead to a part of its JSON value."""
+SMALL = 100
+"""The rows of a table that is read whole. Of a larger one, only the recent rows are read."""
+LARGE = 10_000
+"""The rows of a table from which a plan's query selects only those with the text of its writes."""
+
+
+class Kind(Enum):
+    TEXT = auto()
+    INTEGER = auto()
+    BOOLEAN = auto()
+    JSON = auto()
+    BINARY = auto()
+    OTHER = auto()
+
+
+@dataclass(frozen=True)
+class Column:
+    kind: Kind
+    default: str | None = None
+    """The declared default, as SQL."""
+    type: str = ""
+
+
+@dataclass(frozen=True)
+class ForeignKey:
+    columns: tuple[str, ...]
+    schema: str
+    table: str
+    targets: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Table:
+    store: int
+    """The serial number of its database."""
+    schema: str
+    name: str
+    passing: str = ""
+    """Why the database itself does not keep its rows, as a phrase."""
+    columns: Mapping[str, Column] = field(default_factory=dict, compare=False)
+    key: tuple[str, ...] = field(default=(), compare=False)
+    foreign_keys: tuple[ForeignKey, ...] = field(default=(), compare=False)
+
+
+class Hex(str):
+    """The digits of a binary id."""
+
+    __slots__ = ()
+
+
+class Opaque(str):
+    """An approximation of the text that a query returns, such as that of an array or a blob."""
+
+    __slots__ = ()
+
+
+@dataclass(frozen=True, eq=False)
+class Row:
+    table: Table
+    values: Mapping[str, Any]
+    """JSON values. A text that holds JSON is decoded if a query can descend into it."""
+
+    @cached_property
+    def text(self) -> str:
+        return repr(tuple(self.values.values()))
+
+    @cached_property
+    def identity(self) -> tuple[Table, str]:
+        key = [self.values.get(each) for each in self.table.key]
+        return self.table, repr(key) if key else self.text
+
+    @cached_property
+    def cells(self) -> dict[Place, Any]:
+        """The values that have no parts."""
+        return dict(_leaves((), self.values))
+
+    def at(self, place: Place) -> Any:
+        return self.values.get(str(place[0])) if len(place) == 1 else self.cells.get(place)
+
+
+def words_of(name: str) -> list[str]:
+    """Split a name such as `OrderItems` or `order_items` into words in the singular."""
+    return [singular(each.lower()) for each in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name)]
+
+
+def singular(word: str) -> str:
+    if word.endswith(("sses", "shes", "xes", "tches", "statuses")):
+        return word[:-2]
+    if word.endswith("ies"):
+        return word[:-3] + "y"
+    return word if word.endswith(("ss", "us")) else word.removesuffix("s") or word
+
+
+def name_of(place: Place) -> str:
+    """Return the innermost name of a place."""
+    return next(each for each in reversed(place) if isinstance(each, str))
+
+
+def _leaves(place: Place, value: Any) -> Iterator[tuple[Place, Any]]:
+    if isinstance(value, Mapping | list):
+        for key, each in value.items() if isinstance(value, Mapping) else enumerate(value):
+            yield from _leaves((*place, key), each)
+    else:
+        yield place, value
