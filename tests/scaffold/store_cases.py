@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import pickle
 import secrets
+import socket
 import sqlite3
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
@@ -17,6 +18,7 @@ from typing import Any
 
 from planc.scaffold.stores.footprints import Replays
 from planc.scaffold.stores.system_stores import SystemStores
+from planc_vocabulary.compose.stack import Stack
 
 
 @dataclass(frozen=True)
@@ -272,6 +274,23 @@ def learn(kind: str, file: str, nodes: Any) -> bool:
             assert settled == stores.snapshot(numbers), name
             assert (early != settled) == bool(cases_of(kind)[name].job), name
             found[name] = stores.footprint(replays, before, [early], settled)
+    Path(file).write_bytes(pickle.dumps(found))
+    return True
+
+
+def learn_by_lines(file: str, *groups: Any) -> bool:
+    """Pickle the footprint and the warnings of each service, which stores the lines of a port."""
+    found, numbers = {}, (7_310_001, 7_310_002, 7_310_003)
+    for (node,) in groups:
+        name = node.service.name.rpartition(".")[2]
+        with closing(SystemStores({name: [node]})) as stores:
+            before = stores.snapshot(numbers)
+            with socket.create_connection((node.host, 7000)) as connection:
+                for number in numbers:
+                    connection.sendall(b"tea%d\n" % number)
+                    connection.recv(9)
+            footprint = stores.footprint(Replays(numbers), before, [], stores.snapshot(numbers))
+            found[name] = footprint, stores.volume_warnings(Stack(), numbers)
     Path(file).write_bytes(pickle.dumps(found))
     return True
 
