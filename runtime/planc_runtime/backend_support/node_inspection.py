@@ -56,7 +56,7 @@ class FoundFile(NamedTuple):
 
 class DatabaseCopy(NamedTuple):
     stamp: object
-    """It stays the same while the database does. None if that cannot be told."""
+    """It stays the same while the database does. None just after a write."""
     files: dict[str, bytes] | None
     """The contents by suffix, or None if the caller has them already."""
 
