@@ -9,22 +9,20 @@ from __future__ import annotations
 import fcntl
 import hashlib
 import os
-import runpy
 import shutil
 import subprocess
 import sys
-import sysconfig
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from inspect import getsource
 from pathlib import Path
 
-from .manifest import Application
+from . import bases
+from .manifest import Application, Variant
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "planc-applications"
-_HERE = Path(__file__).absolute().parent
-_BASES = runpy.run_path(str(_HERE.parents[2] / "plans/compose/base_images.py"))
-_import_image: Callable[..., str] = _BASES["import_image"]
-_PYTHON = str(Path(sys.executable).resolve())
+_ENTRY_POINTS = Path(__file__).absolute().parent / "databases"
+_PIP = ("uv", "pip", "install", "--python", bases.PYTHON, "--target=.", "--compile-bytecode")
 _LABEL = "applications.digest"
 
 
@@ -44,11 +42,11 @@ class Recipe:
     """The last lines of the Dockerfile."""
 
 
-def provide_images(application: Application, cache: Path = CACHE) -> None:
+def provide_images(variant: Variant, cache: Path = CACHE) -> None:
     """Build the images of a stack that the engine lacks, or whose recipe has changed."""
-    recipes = {**_DATABASES, application.image: _recipe(application)}
+    recipes = {**_DATABASES, variant.application.image: _recipe(variant.application)}
     cache.mkdir(parents=True, exist_ok=True)
-    for image in application.images:
+    for image in variant.images:
         name = image.rpartition("/")[2].replace(":", "-")
         with (cache / f"{name}.lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)  # Concurrent tests share the cache.
@@ -57,11 +55,12 @@ def provide_images(application: Application, cache: Path = CACHE) -> None:
 
 def _provide(image: str, recipe: Recipe, folder: Path) -> None:
     contents = [each.read_bytes() for each in recipe.files]
-    digest = _digest(contents, recipe.commands, recipe.instructions, sys.version_info)
+    installed = _digest(contents, recipe.commands, sys.version_info)
+    digest = _digest(installed, getsource(recipe.base), recipe.instructions)
     inspect = ["docker", "image", "inspect", "-f", f'{{{{index .Config.Labels "{_LABEL}"}}}}']
     if subprocess.run([*inspect, image], capture_output=True, text=True).stdout.strip() == digest:
         return
-    stamp = folder / f"installed-{_digest(contents, recipe.commands, sys.version_info)}"
+    stamp = folder / f"installed-{installed}"
     if not stamp.exists():
         shutil.rmtree(folder, ignore_errors=True)
         (folder / "app").mkdir(parents=True)
@@ -90,28 +89,23 @@ def _call(command: Sequence[str], folder: Path, log: Path) -> None:
 
 
 def _recipe(application: Application) -> Recipe:
-    install = ["uv", "pip", "install", "--python", _PYTHON, "--target=.", "--compile-bytecode"]
-    return Recipe(
-        _python,
-        [application.folder / "constraints.txt"],
-        [[*install, "--constraint=constraints.txt", *application.packages]],
-        ["ENV PYTHONPATH=/opt/app PATH=/opt/app/bin:$PATH"],
-    )
-
-
-def _python() -> str:
-    library = Path(sysconfig.get_path("stdlib"))
-    bytecode = [each for each in library.rglob("__pycache__") if "site-packages" not in each.parts]
-    # Wheels expect these of the system.
-    folder = Path("/usr/lib", sysconfig.get_config_var("MULTIARCH"))
-    names = ("libgcc_s.so.1", "libstdc++.so.6", "libpthread.so.0", "libdl.so.2", "librt.so.1")
-    return _import_image(
-        "planc.invalid/python:3",
-        [_PYTHON, "curl"],
-        paths=[library, *bytecode, *(folder / name for name in names), "/usr/share/zoneinfo"],
-        files={"/usr/local/bin/python": f'#!/bin/sh\nexec {_PYTHON} "$@"\n'},
-        changes=["ENV PYTHONUNBUFFERED=1"],
-    )
+    packages, then = application.packages, [["sh", "-ec", each] for each in application.then]
+    match application.registry:
+        case "pypi":
+            return Recipe(
+                bases.python,
+                [application.folder / "constraints.txt"],
+                [[*_PIP, "--constraint=constraints.txt", *packages], *then],
+                ["ENV PYTHONPATH=/opt/app PATH=/opt/app/bin:$PATH"],
+            )
+        case "npm":
+            install = ["npm", "install", "--no-audit", "--ignore-scripts", "--prefix=.", *packages]
+            path = "ENV PATH=/opt/app/node_modules/.bin:$PATH"
+            return Recipe(bases.node, [], [install, *then], [path])
+        case "debian":
+            unpack = ["sh", "-ec", "for each in *.deb; do dpkg -x $each . && rm $each; done"]
+            commands = [["apt-get", "download", *packages], unpack, *then]
+            return Recipe(bases.php, [], commands, ["RUN cp -a /opt/app/usr /opt/app/var /"])
 
 
 def _entry_point(name: str, command: str, port: int) -> list[str]:
@@ -120,9 +114,24 @@ def _entry_point(name: str, command: str, port: int) -> list[str]:
 
 _DATABASES = {
     "planc.invalid/postgres:15": Recipe(
-        _BASES["postgres"],
-        [_HERE / "databases/postgres"],
+        bases.postgres,
+        [_ENTRY_POINTS / "postgres"],
         [["cp", "-rL", "/usr/share/zoneinfo", "."]],
         ["COPY app/zoneinfo /usr/share/zoneinfo", *_entry_point("postgres", "postgres", 5432)],
     ),
+    "planc.invalid/mariadb:10.11": Recipe(
+        bases.mariadb,
+        [_ENTRY_POINTS / "mariadb"],
+        instructions=_entry_point("mariadb", "mariadbd", 3306),
+    ),
+    "planc.invalid/mongo:7": Recipe(
+        bases.python,
+        [_ENTRY_POINTS / "mongo"],
+        [
+            ["micromamba", "create", "-y", "-p", "./conda", "-c", "conda-forge", "mongodb=7.0.34"],
+            [*_PIP, "pymongo==4.15.3"],
+        ],
+        ["ENV PATH=/opt/app/conda/bin:$PATH", *_entry_point("mongo", "mongod", 27017)],
+    ),
+    "planc.invalid/redis:7": Recipe(bases.redis, instructions=["WORKDIR /data", "EXPOSE 6379"]),
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal
 
@@ -22,6 +22,8 @@ class Application:
     """With their versions, in the registry's notation."""
     writes: list[str]
     """What the recording changes, apart from signing up and logging in."""
+    then: list[str] = field(default_factory=list)
+    """Shell commands that complete the installation, in its folder."""
 
     @property
     def name(self) -> str:
@@ -30,12 +32,6 @@ class Application:
     @property
     def image(self) -> str:
         return f"planc.invalid/{self.name}"
-
-    @property
-    def images(self) -> list[str]:
-        """Return the images of all its services."""
-        services = yaml.safe_load((self.folder / "compose.yaml").read_text())["services"]
-        return sorted({service["image"] for service in services.values()})
 
 
 @dataclass(frozen=True)
@@ -48,6 +44,18 @@ class Variant:
     @property
     def name(self) -> str:
         return "+".join(filter(None, (self.application.name, self.bug)))
+
+    @property
+    def folders(self) -> list[Path]:
+        """Return the folders whose files make up the project."""
+        stack = self.application.folder
+        return [stack, stack / "bugs" / self.bug] if self.bug else [stack]
+
+    @property
+    def images(self) -> list[str]:
+        files = [path for folder in self.folders for path in folder.glob("compose*.yaml")]
+        stacks = [yaml.safe_load(path.read_text())["services"] for path in files]
+        return sorted({s["image"] for each in stacks for s in each.values() if "image" in s})
 
 
 def load_variants() -> dict[str, Variant]:

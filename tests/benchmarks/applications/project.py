@@ -18,10 +18,11 @@ _NOT_OF_THE_PROJECT = ("application.yaml", "constraints.txt", "bugs", "__pycache
 
 def prepare(variant: Variant, folder: Path, cache: Path = CACHE) -> Path:
     """Provide the images, and return a new project in which `RECORDING` runs."""
-    provide_images(variant.application, cache)
-    source, project = variant.application.folder, folder / variant.name.replace("+", "-")
-    shutil.copytree(source, project, ignore=shutil.ignore_patterns(*_NOT_OF_THE_PROJECT))
+    provide_images(variant, cache)
+    project = folder / variant.name.replace("+", "-")
+    project.mkdir()
     shutil.copy(Path(__file__).with_name("visitor.py"), project)
-    if variant.bug:
-        shutil.copytree(source / "bugs" / variant.bug, project, dirs_exist_ok=True)
+    ignore = shutil.ignore_patterns(*_NOT_OF_THE_PROJECT)
+    for source in variant.folders:
+        shutil.copytree(source, project, ignore=ignore, dirs_exist_ok=True)
     return project

@@ -1,0 +1,5 @@
+services:
+  worker:
+    command: python batching.py
+    volumes:
+      - ./batching.py:/opt/app/site/batching.py:ro
