@@ -50,7 +50,10 @@ def provide_images(variant: Variant, cache: Path = CACHE) -> None:
         name = image.rpartition("/")[2].replace(":", "-")
         with (cache / f"{name}.lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)  # Concurrent tests share the cache.
-            _provide(image, recipes[image], cache / name)
+            try:
+                _provide(image, recipes[image], cache / name)
+            except (OSError, RuntimeError) as error:  # The host lacks a program or an engine.
+                raise InstallationError(f"not installed: {error}") from error
 
 
 def _provide(image: str, recipe: Recipe, folder: Path) -> None:

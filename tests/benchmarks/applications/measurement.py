@@ -1,0 +1,72 @@
+"""The steps of a team in a prepared project: `planc init` with the recording, and `planc run`."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc.source import SourceFile
+from planc.syntax import nodes, parse
+from planc.syntax.traversal import walk
+
+from .project import RECORDING, VARIABLES
+
+
+@dataclass(frozen=True)
+class Learned:
+    status: int
+    seconds: float
+    plan: str
+    """It is empty if none was written."""
+
+    @property
+    def checked_writes(self) -> set[str]:
+        """Return the operations whose acknowledged calls a check looks for."""
+        tree, _ = parse(SourceFile("stack.plan", self.plan))
+        selections = (each for each in walk(tree) if isinstance(each, nodes.OperationSelection))
+        return {each.operation.id for each in selections if each.acknowledged}
+
+
+@dataclass(frozen=True)
+class Run:
+    verdict: str
+    """That of the report, or `error` without a report."""
+    seconds: float
+
+
+def learn(project: Path) -> Learned:
+    status, seconds = _planc(project, "init", "--record", RECORDING)
+    plan = project / "plans/stack.plan"
+    return Learned(status, seconds, plan.read_text() if plan.exists() else "")
+
+
+def run(project: Path, *options: str) -> Run:
+    _, seconds = _planc(project, "run", *options)
+    summary = project / "reports/summary.json"
+    return Run(
+        json.loads(summary.read_bytes())["verdict"] if summary.exists() else "error", seconds
+    )
+
+
+def log_of(project: Path, verb: str) -> Path:
+    """It is outside the project, which planc reads."""
+    return project.with_name(f"{project.name}.{verb}.log")
+
+
+def _planc(project: Path, verb: str, *arguments: str) -> tuple[int, float]:
+    start = time.monotonic()
+    with log_of(project, verb).open("w") as log:
+        status = subprocess.call(
+            [sys.executable, "-m", "planc", verb, *arguments],
+            cwd=project,
+            env=os.environ | VARIABLES,
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+        )
+    return status, time.monotonic() - start
