@@ -40,8 +40,10 @@ from planc_runtime.plan.builtin_functions import (
     amount,
     any_,
     base64,
+    captures,
     children,
     connections,
+    cookie,
     count,
     decode,
     distinct,
@@ -51,6 +53,7 @@ from planc_runtime.plan.builtin_functions import (
     files,
     first,
     float_,
+    form_field,
     int_,
     is_ready,
     json_,
@@ -230,7 +233,6 @@ from planc_runtime.plan.node_targets import (
     spares,
     zone,
 )
-from planc_runtime.plan.page_functions import captures, cookie, form_field
 from planc_runtime.plan.project_root import project
 from planc_runtime.plan.quantity_and_sql_helpers import param, quantity, sql
 from planc_runtime.plan.requests import (

@@ -1,8 +1,16 @@
 """`auth once call` and the values that a form application hands from one request to the next."""
 
 import json
+import re
 
 import pytest
+
+from planc.cli.main import main
+from planc.hunt.syntax_printer import SyntaxPrinter
+from planc.source.load import from_text
+from planc.syntax import parse
+from planc.syntax.nodes import ClientToken
+from planc.syntax.traversal import walk
 
 from .families.plans import plan
 from .runner import run_plan, verdict_and_reason
@@ -204,6 +212,16 @@ def test_a_missing_variable_is_no_failure_of_the_system(tmp_path, monkeypatch):
 
     assert summary.verdict.value == "error"
     assert "`env.APP_PASSWORD`, but that variable is not set" in summary.because
+    assert not list(tmp_path.rglob("journal")), "a node has started"
+
+
+def test_a_variable_that_a_scenario_does_not_read_may_be_missing(tmp_path, monkeypatch):
+    monkeypatch.delenv("APP_PASSWORD")
+    body = f'{logins(0)}\n when count(nodes(store)) > 1 {{ call api.write_note("1") }}'
+
+    verdict, reason = verdict_and_reason(tmp_path, notebook(body), "healthy")
+
+    assert verdict == "passed", reason
 
 
 def test_a_wrong_password_gives_no_pass(tmp_path, monkeypatch):
@@ -226,6 +244,23 @@ def test_parameters_with_a_role_never_repeat_a_value(tmp_path):
     entries = [json.loads(each) for each in _history(tmp_path)]
     sent = [str(each["args"][0]) for each in entries if each.get("f") == "echo"]
     assert len(set(sent)) == len(sent) > 100
+
+
+def test_the_tools_keep_the_shared_login(tmp_path, monkeypatch, capsys):
+    text = _filled(notebook(f"{CRASH}\n{APPEARS}")).replace("log_in()\n", "key()\n")
+    (tmp_path / "planc.yaml").touch()
+    (tmp_path / "plans").mkdir()
+    (tmp_path / "plans/notebook.py").write_text("async def main(node): ...\n")
+    (path := tmp_path / "plans/cell.plan").write_text(text)
+    monkeypatch.chdir(tmp_path)
+
+    assert [main([verb]) for verb in ("fmt", "lint")] == [0, 0]
+    assert 'header X-XSRF cookie("xsrf")' in re.sub(" +", " ", path.read_text())
+    assert "role" not in capsys.readouterr().out
+    tree, _ = parse(source := from_text(path.read_text()))
+    printer = SyntaxPrinter({source.path: source.text})
+    printed = [printer.one_line(each) for each in walk(tree) if isinstance(each, ClientToken)]
+    assert printed == ["auth once call account.key()"]
 
 
 def _filled(template):

@@ -13,7 +13,12 @@ from planc.emit import literals
 from planc.emit.action_lowering import Actions
 from planc.emit.declaration_lowering import Declarations, constants
 from planc.emit.expression_lowering import Expressions
-from planc.emit.prerequisite_collector import later_builds, pod_fault_targets, user_code
+from planc.emit.prerequisite_collector import (
+    later_builds,
+    needed_variables,
+    pod_fault_targets,
+    user_code,
+)
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
 from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
 from planc.emit.python_tree import (
@@ -236,6 +241,8 @@ class _PlanModule(ModuleBuilder):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
         if built := later_builds(self.plan, node):
             arguments.append(keyword("builds", List(positional(*map(self.run, built)))))
+        if variables := needed_variables(self.plan, node):
+            arguments.append(keyword("variables", strings(variables)))
         if self.states_facts:
             arguments.append(keyword("facts", lower_facts(facts_of(self.plan, node))))
         return spread(planc("scenario", *arguments))

@@ -1,8 +1,9 @@
-"""Collector of the fault targets and the user code that the runtime checks before a scenario."""
+"""Collector of the fault targets, user code and variables that are checked before a scenario."""
 
 from __future__ import annotations
 
 from planc import model as m
+from planc.model.scenario_facts import workloads_of
 
 
 def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str, ...]]:
@@ -32,6 +33,43 @@ def later_builds(plan: m.Plan, scenario: m.Scenario) -> list[m.Service]:
     services = (*own, *m.upgraded_services(plan, scenario))
     built = {e.key: e for e in services if isinstance(e, m.Service) and e.build_command}
     return list(built.values())
+
+
+def needed_variables(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
+    """Return the `env.NAME` that the clients of a scenario read, unless a condition guards them."""
+    found: set[str] = set()
+    for part in _unconditional((scenario, _after_ready(plan, scenario))):
+        if isinstance(part, m.ClientCall):
+            found |= _variables(plan, part.client, [part.operation])
+        elif isinstance(part, m.Run):
+            for load in workloads_of(plan, part):
+                sent = [name for name, share in load.mix if share] or None
+                found |= _variables(plan, load.client, sent)
+    return tuple(sorted(found))
+
+
+def _variables(plan: m.Plan, reference: m.Reference, names: list[str] | None) -> set[str]:
+    """Return the variables of a client, its login, and some of its operations or else all."""
+    if not isinstance(client := plan.find(reference.key), m.Client):
+        return set()
+    sent = [each for each in client.operations if names is None or each.name in names]
+    sent += [each for each in client.operations if any(each.name in e.calls for e in sent)]
+    found = {
+        str(part.arguments[0].value)
+        for part in _unconditional(client.changed(operations=tuple(sent)))
+        if isinstance(part, m.Apply) and part.function == "env"
+        if isinstance(part.arguments[0], m.Constant)
+    }
+    if client.token is not None:
+        found |= _variables(plan, client.token.client, [client.token.operation])
+    return found
+
+
+def _unconditional(root: object) -> list[m.Part]:
+    parts = list(m.walk(root))
+    branches = (each for each in parts if isinstance(each, m.When | m.Conditional))
+    guarded = {id(inner) for each in branches for inner in m.walk(each)}
+    return [each for each in parts if id(each) not in guarded]
 
 
 def _sort_key(code: str | m.Client) -> tuple[str, ...]:

@@ -74,6 +74,8 @@ class ScenarioDeclaration:
     """The known bug because of which the scenario is expected to fail."""
     builds: tuple[Service, ...] = ()
     """See `scenario`."""
+    variables: tuple[str, ...] = ()
+    """See `scenario`."""
     fixtures: Mapping[str, Any] = field(default_factory=dict)
     """The values of `fixture_names` in one test."""
     known_bugs: tuple[str, ...] = ()
@@ -344,6 +346,7 @@ def scenario(
     python: Sequence[str | Client] = (),
     fault_targets: Mapping[str, Sequence[str]] | None = None,
     builds: Sequence[Service] = (),
+    variables: Sequence[str] = (),
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
@@ -353,6 +356,7 @@ def scenario(
     `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
     which a kind of fault is confined, so that other pods get no agent for it. `builds` lists the
     services that the body starts, so that their build commands run before the first node.
+    `variables` lists the environment variables that its clients cannot do without.
     `xfail` marks the whole scenario as a known bug. `known_bugs` lists the reasons of the marks on
     its checks, so that `planc mutate` can leave it out.
     """
@@ -384,6 +388,7 @@ def scenario(
             location=location,
             fault_targets=fault_targets or {},
             builds=tuple(builds),
+            variables=tuple(variables),
             stated_facts=facts if facts and generated_from(location.file) else None,
         )
         if needs is not None or plan.version > 1:

@@ -11,6 +11,9 @@ from planc_runtime.errors import PlancError
 if TYPE_CHECKING:
     from planc_runtime.plan.nodeset import NodeSet, NodeView
 
+COOKIE_JAR = "cookie jar"
+"""The name under which a request's scope holds the cookies. No plan can write this name."""
+
 
 class Missing(PlancError, LookupError):
     """A value, such as a field, status or leader, does not exist (yet). `or none` catches this."""

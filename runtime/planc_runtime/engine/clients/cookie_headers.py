@@ -9,14 +9,9 @@ from typing import Any
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.http_redirects import is_unsafe
 from planc_runtime.engine.nodes.template_rendering import render_headers
+from planc_runtime.plan.builtin_functions import reads_cookie
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.page_functions import reads_cookie
 from planc_runtime.plan.scope import Missing, Scope
-
-
-def fixed_headers(client: Client) -> dict[Any, Any]:
-    """Return the headers that are the same for all requests of a session."""
-    return {name: value for name, value in client.headers.items() if not reads_cookie(value)}
 
 
 def with_cookie_headers(

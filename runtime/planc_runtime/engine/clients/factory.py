@@ -12,7 +12,6 @@ from planc_runtime.clients import spec as clients
 from planc_runtime.clients.credentials import command_of, environment_of, logins_of
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.clients.cookie_headers import fixed_headers, with_cookie_headers
 from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
 from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
@@ -37,7 +36,7 @@ from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.http_not_found import can_be_absent
-from planc_runtime.plan.builtin_functions import uses_tls
+from planc_runtime.plan.builtin_functions import reads_cookie, uses_tls
 from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client, Operation, Service
@@ -98,11 +97,15 @@ class ClientFactory:
         folders = self.user_code.folders(client.folder)
         given = client.connect
         operations = {
-            name: with_cookie_headers(client, _operation(op, scope, client.absent_when), scope)
+            name: _operation(op, scope, client.absent_when)
             if client.over != "python" or isinstance(op.action, Flow)
             else _shape(op)
             for name, op in client.operations.items()
         }
+        if client.cookies:
+            from planc_runtime.engine.clients.cookie_headers import with_cookie_headers
+
+            operations = {k: with_cookie_headers(client, op, scope) for k, op in operations.items()}
         seconds = number(client.timeout if timeout is None else timeout, scope)
         spec = clients.ClientSpec(
             name=client.name,
@@ -242,6 +245,11 @@ class ClientFactory:
         """Return the endpoints of a client in one cluster."""
         nodes = self.topology.nodes_of(cluster)
         return self.endpoints(client, served_by(client, nodes) or nodes)
+
+
+def fixed_headers(client: Client) -> dict[Any, Any]:
+    """Return the headers that are the same for all requests of a session."""
+    return {name: value for name, value in client.headers.items() if not reads_cookie(value)}
 
 
 def _settings(node: ClusterNode) -> dict[str, Any]:

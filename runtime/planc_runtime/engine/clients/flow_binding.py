@@ -8,7 +8,6 @@ from typing import Any
 
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.flow_steps import READ_ONLY, CallStep, CheckStep, FlowSpec, Poll
-from planc_runtime.engine.clients.needed_values import needed_as_text
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
@@ -51,6 +50,8 @@ def _step(
         return float(step.seconds)
     if isinstance(step, FlowExpect):
         return CheckStep(describe(step.condition), _violation(step.condition, scope))
+    from planc_runtime.engine.clients.needed_values import needed_as_text
+
     poll = None
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)

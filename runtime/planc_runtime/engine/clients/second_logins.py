@@ -108,9 +108,11 @@ class SecondLogins:
 
     def remarks(self, *, had_faults: bool) -> Iterator[str]:
         rejected = Counter(each.client.name for each in self._rejections)
+        shared = {e.client.name for e in self._rejections if e.client.token and e.client.token.once}
         for client, count in rejected.items():
             sessions = plural(count, "session")
-            yield f"the client {client} logged in again after {sessions} got 401 or 403; {_ADVICE}"
+            answer = "401, 403 or the login page" if client in shared else "401 or 403"
+            yield f"the client {client} logged in again after {sessions} got {answer}; {_ADVICE}"
         for client in sorted(self._reconnected - rejected.keys()) if had_faults else ():
             yield f"the client {client} logged in again for a new connection; {_ADVICE}"
 

@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients.shared_login import SharedLogin
 from planc_runtime.clients.shared_login_transport import LoginUse
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.engine.clients.cookie_headers import fixed_headers
+from planc_runtime.engine.clients.factory import ClientFactory, fixed_headers
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.engine.nodes.template_rendering import plain, render_headers
 from planc_runtime.plan.entities import Client, Token
-from planc_vocabulary.port_selection import having_port
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.clients.factory import ClientFactory
+from planc_vocabulary.port_selection import declares
 
 
 def login_use(factory: ClientFactory, client: Client, token: Token, host: str | None) -> LoginUse:
@@ -46,9 +43,10 @@ def login_use(factory: ClientFactory, client: Client, token: Token, host: str | 
 
 def _own_endpoints(factory: ClientFactory, client: Client, login: Client) -> list[Endpoint]:
     """Return the nodes of a login client that names another port than the client that uses it."""
-    if login.port not in (None, client.port):
-        for name in factory.topology.clusters:
-            nodes = factory.topology.nodes_of(name)
-            if served := having_port(nodes, login.port, lambda node: node.placement.ports):
-                return factory.entrances(login, served)
-    return []
+    if login.port is None or login.port == client.port:
+        return []
+    nodes = [
+        each for each in factory.topology.nodes() if declares(each.placement.ports, login.port)
+    ]
+    first = [each for each in nodes if each.cluster == nodes[0].cluster]
+    return factory.entrances(login, first) if first else []

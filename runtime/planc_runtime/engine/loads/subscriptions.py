@@ -113,6 +113,7 @@ class _Member:
     journal: _Journal
     host: Context
     lifetime: float | None
+    cluster: str
     deliveries: int = 0
     progressed: float = -inf
     doubt: str | None = None
@@ -170,13 +171,16 @@ class SubscriptionRunner:
     @asynccontextmanager
     async def _returning(self, members: Sequence[_Member]) -> AsyncIterator[None]:
         """Move subscribers back to their first nodes when those have recovered."""
-        homes = {each.subscriber.home for each in members if each.subscriber.can_move}
-        nodes = [node for node in self.topology.nodes() if node.name in homes]
         async with AsyncExitStack() as stack:
-            if self.recovery_watcher is not None and nodes:
-                watching = self.recovery_watcher.watching(nodes, None)
-                recoveries = await stack.enter_async_context(watching)
-                stack.callback(asyncio.create_task(self._move(members, recoveries)).cancel)
+            # Nodes of different clusters may have the same name.
+            for cluster in dict.fromkeys(each.cluster for each in members):
+                own = [each for each in members if each.cluster == cluster]
+                homes = {each.subscriber.home for each in own if each.subscriber.can_move}
+                nodes = [node for node in self.topology.nodes_of(cluster) if node.name in homes]
+                if self.recovery_watcher is not None and nodes:
+                    watching = self.recovery_watcher.watching(nodes, None)
+                    recoveries = await stack.enter_async_context(watching)
+                    stack.callback(asyncio.create_task(self._move(own, recoveries)).cancel)
             yield
 
     async def _move(self, members: Sequence[_Member], recoveries: Recoveries) -> None:
@@ -233,7 +237,9 @@ class SubscriptionRunner:
                 start=index,
                 lifetime=group.reconnect,
             )
-            yield _Member(subscriber, transport, journal, world.host(host), group.reconnect)
+            yield _Member(
+                subscriber, transport, journal, world.host(host), group.reconnect, cluster.name
+            )
 
     def _subscriptions(self) -> dict[int, Subscription]:
         return {each.process: each for each in subscriptions(self.oplog.history.operations)[0]}

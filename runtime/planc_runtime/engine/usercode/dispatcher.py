@@ -36,9 +36,11 @@ from planc_runtime.interfaces.backend import (
     RunsUserCodeInProcess,
 )
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.environment_variables import env
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
+from planc_runtime.plan.scope import Scope
 from planc_vocabulary.program_lookup import install_module
 
 if TYPE_CHECKING:
@@ -87,7 +89,12 @@ class UserCode:
         self._prepared = True
 
     async def import_all(self, services: Iterable[Service]) -> None:
-        """Import all user code that a scenario and its services name. Raises CannotRun."""
+        """Import all user code that a scenario and its services name, and read its variables.
+
+        Raises CannotRun.
+        """
+        for name in self._config.declaration.variables:
+            env(name).value(Scope())
         requirements = requirements_of(self._config.declaration.body)
         for client in requirements.clients:
             assert client.python is not None

@@ -328,3 +328,23 @@ def test_a_call_that_misses_the_cluster_of_its_workloads_gets_a_remark(run: Run)
 
     assert "without `on` went to orders, but users" in "".join(run(body, head).remarks)
     assert "without `on`" not in "".join(run(body).remarks)
+
+
+def test_a_restarted_node_is_not_asked_by_the_load_of_another_cluster(run: Run) -> None:
+    cache = """service cache {
+  python "store:main"
+  ports other 8000
+  param mode = "healthy"
+}
+cluster sessions { nodes 1 of cache }
+workload slowly on orders {
+  client kv
+  clients 1
+  think 3s
+  mix write 100%
+}"""
+    body = "run slowly for 5s { at 3500ms crash sessions for 500ms }\ncall kv.mode() on orders"
+
+    summary = run(body, f"{HEAD}\n{cache}")
+
+    assert summary.verdict.value == "passed", summary.because
