@@ -137,6 +137,11 @@ TOKENS = {
     "in a query": (
         "key", 'GET "/echo?k={token}"', 'value.authorization == "" and value.path contains "k=Zq"',
     ),
+    "in the client's header": (
+        "log_in",
+        'GET "/echo" returns json\n header Authorization "Key {token.bearer}"\n spare() GET "/"',
+        'value.authorization matches "^Key Zq"',
+    ),
     "in a path": ("log_in", 'GET "/echo/{token.user}"', 'value.path == "/echo/7"'),
     "in a body": (
         "log_in", 'POST "/echo" json { a: [token.user] }', "json(value.body) == { a: [7] }",
@@ -256,11 +261,14 @@ def test_the_tools_keep_the_shared_login(tmp_path, monkeypatch, capsys):
 
     assert [main([verb]) for verb in ("fmt", "lint")] == [0, 0]
     assert 'header X-XSRF cookie("xsrf")' in re.sub(" +", " ", path.read_text())
-    assert "role" not in capsys.readouterr().out
     tree, _ = parse(source := from_text(path.read_text()))
     printer = SyntaxPrinter({source.path: source.text})
     printed = [printer.one_line(each) for each in walk(tree) if isinstance(each, ClientToken)]
     assert printed == ["auth once call account.key()"]
+    # The role of the flow's parameter decides, and not that of the operation which it calls.
+    path.write_text(path.read_text().replace("write_note(other n)", "write_note(n)"))
+    assert main(["lint"]) == 1
+    assert "id-not-unique" in capsys.readouterr().out
 
 
 def _filled(template):

@@ -241,8 +241,8 @@ class _PlanModule(ModuleBuilder):
             arguments.append(keyword("user_code", List(positional(*map(self.run, run)))))
         if built := later_builds(self.plan, node):
             arguments.append(keyword("builds", List(positional(*map(self.run, built)))))
-        if variables := needed_variables(self.plan, node):
-            arguments.append(keyword("variables", strings(variables)))
+        if needed := needed_variables(self.plan, node):
+            arguments.append(keyword("variables", strings(needed)))
         if self.states_facts:
             arguments.append(keyword("facts", lower_facts(facts_of(self.plan, node))))
         return spread(planc("scenario", *arguments))

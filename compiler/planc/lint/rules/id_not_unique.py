@@ -36,23 +36,18 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for _, expectation, _ in timeline.expectations(m.ExpectAppears):
             selection = expectation.selection
-            clients = [
-                load.client
+            generated = (
+                roles
                 for load in timeline.loads
                 if load.client is not None
                 and load.client.key == selection.client.key
-                and selection.operation in load.mix
                 and (load.workload.keys is None or load.workload.keys.distribution != "sequential")
                 and (selection.workload is None or selection.workload.key == load.workload.key)
-            ]
-            operation = clients[0].operation(selection.operation) if clients else None
-            if operation is None or not operation.means or expectation.shared_ids:
-                continue
-            roles = dict(
-                zip(operation.parameters, parse_meaning(operation.means).roles, strict=True)
+                for roles in _generated_roles(load.client, load.workload, selection.operation)
             )
             used = [e.name for e in m.walk(expectation.id) if isinstance(e, m.Reference)]
-            if used and all(roles.get(name) in _REPEATING_ROLES for name in used):
+            repeating = (e for e in generated if all(e.get(n) in _REPEATING_ROLES for n in used))
+            if used and not expectation.shared_ids and (roles := next(repeating, None)):
                 unique = [name for name, role in roles.items() if role in UNIQUE_ROLES]
                 fix = f"write `by {unique[0]}`" if unique else f"declare it as `value {used[0]}`"
                 yield Finding(
@@ -60,3 +55,27 @@ def check(plan: Subject) -> Iterator[Finding]:
                     f"the workload sends the same `{used[0]}` in several operations",
                     help=f"{fix}, or write `per {used[0]}` if they must produce one row",
                 )
+
+
+def _generated_roles(client: m.Client, workload: m.Workload, name: str) -> Iterator[dict[str, str]]:
+    """Yield the roles by which a workload chooses an operation's arguments, for each way to it.
+
+    In a flow, these are the roles of the flow's parameters, whatever the operation calls them.
+    """
+    called = {step for each in client.operations for step in each.calls}
+    chosen = dict(workload.mix) or {each.name for each in client.operations} - called
+    if (operation := client.operation(name)) is None:
+        return
+    for sent in (each for each in client.operations if each.name in chosen and each.means):
+        roles = dict(zip(sent.parameters, parse_meaning(sent.means).roles, strict=True))
+        if sent is operation:
+            yield roles
+        for step in sent.action.steps if isinstance(sent.action, m.Flow) else ():
+            if isinstance(step, m.FlowCall) and step.operation == name:
+                yield {
+                    parameter: roles[argument.name]
+                    for parameter, argument in zip(
+                        operation.parameters, step.arguments, strict=True
+                    )
+                    if isinstance(argument, m.Reference) and argument.name in roles
+                }
