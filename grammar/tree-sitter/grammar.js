@@ -1107,6 +1107,7 @@ module.exports = grammar({
       $.expect_levels_off,
       $.expect_reached,
       $.expect_appears,
+      $.expect_never_appears,
       $.expect_agrees,
     ),
 
@@ -1139,6 +1140,8 @@ module.exports = grammar({
     expect_reached: $ => seq('reached', $.text, optional(seq('of', $.targets)), optional($._window)),
 
     expect_appears: $ => seq('every', 'acknowledged', $.selection, optional($._operation_id), 'appears', $._multiplicity, 'in', $._asking, 'within', $._moment, optional(seq('and', 'nothing', 'else'))),
+
+    expect_never_appears: $ => seq('no', 'acknowledged', $.selection, optional($._operation_id), 'appears', 'in', $._asking, 'within', $._moment),
 
     expect_agrees: $ => seq($._asking, 'agrees', 'with', $._asking, optional($._compared_keys), 'within', $._moment),
 

@@ -7,11 +7,13 @@ from planc.diff import call_comparison, stricter_edit_caveats, strictness
 from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set
 from planc.diff.change_collector import Differ, Scope
+from planc_vocabulary.multiplicities import NEVER
 
 _FORBIDDEN = {
     "exactly once": {"missing", "duplicated"},
     "at least once": {"missing"},
     "at most once": {"duplicated"},
+    NEVER: {"present"},
 }
 _SHORTER_WATCH = stricter_edit_caveats.always("later violations are no longer observed")
 _MORE_EXPLANATIONS = stricter_edit_caveats.always("other operations can explain more rows")

@@ -8,6 +8,7 @@ from planc.hunt.trial_result import TrialViolation
 from planc.hunt.unclaimed_faults import DESCRIPTIONS
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
 _FAULTS = DESCRIPTIONS | {
@@ -40,8 +41,9 @@ def _promise(violation: TrialViolation) -> str:
             return f"{it.id} is ready again"
         case n.Eventually():
             return "the system recovers"
-        case n.Expect(expectation=n.ExpectAppears(selection=sent)):
-            verb = "is duplicated" if violation.symptom == DUPLICATED else "is lost"
+        case n.Expect(expectation=n.ExpectAppears(selection=sent, times=times)):
+            missed = "is undone" if times == NEVER else "is lost"
+            verb = "is duplicated" if violation.symptom == DUPLICATED else missed
             return f"no {sent.client.id}.{sent.operation.id} {verb}"
         case n.Expect(expectation=n.ExpectAgrees()):
             return "the services agree"

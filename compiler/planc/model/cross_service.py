@@ -26,7 +26,7 @@ class ExpectAppears(Item):
     shared_ids: bool
     """True for `per`: the operations with one id are attempts of a single request."""
     times: str
-    """One of "exactly once", "at least once" and "at most once"."""
+    """One of "exactly once", "at least once", "at most once" and, for `no`, "never"."""
     query: Call
     within: Expression
     nothing_else: bool = False

@@ -8,6 +8,7 @@ from typing import Any
 from planc import model as m
 from planc.show.text_formatting import SourceText, join_words
 from planc_vocabulary.limits import LOOP_EXTENSION
+from planc_vocabulary.multiplicities import NEVER
 
 
 class StatementDescriber:
@@ -247,6 +248,11 @@ class StatementDescriber:
             part.id.name if isinstance(part.id, m.Reference) else self.source_text.of(part.id.span)
         )
         identity = f"{'counted per' if part.shared_ids else 'identified by'} `{name}`"
+        if part.times == NEVER:
+            return (
+                f"after {self.text(part.within)}, no {self.selection(part.selection)}, {identity}, "
+                f"appears in the result of {self.call(part.query)}"
+            )
         others = "nothing else does" if part.nothing_else else "no refused one does"
         return (
             f"within {self.text(part.within)}, every {self.selection(part.selection)}, {identity}, "

@@ -537,7 +537,7 @@ class OperationSelection(Node):
 
 
 class ExpectAppears(Node):
-    """`every acknowledged OPERATION by ID appears exactly once in CALL within D`."""
+    """`every acknowledged OPERATION by ID appears exactly once in CALL within D`, or with `no`."""
 
     selection: OperationSelection
     id: Expr | None

@@ -7,6 +7,8 @@ example, allows writes to be lost, so `dropped-writes` is not listed for it.
 
 from __future__ import annotations
 
+from planc_vocabulary.multiplicities import NEVER
+
 _LINEARIZABILITY_CONTROLS = (
     "stale-reads",
     "dropped-writes",
@@ -54,6 +56,7 @@ CROSS_SERVICE_CONTROLS: dict[str, tuple[str, ...]] = {
     "exactly once": ("dropped-writes", "duplicated-requests", "false-failures"),
     "at least once": ("dropped-writes", "false-failures"),
     "at most once": ("duplicated-requests", "false-failures"),
+    NEVER: ("dropped-writes",),
     "agrees with": ("diverged-reads",),
 }
 

@@ -78,9 +78,11 @@ def outcome_of_status(spec: ClientSpec, status: int) -> Outcome:
 def outcome_of_response(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcome:
     """Return the outcome of an HTTP status in response to an operation.
 
-    A status that `returns` tests by number is ok, unless the client declares another outcome.
+    A status that `returns` tests by number is ok, unless the client declares another outcome
+    for that number. As there, it takes precedence over a class of errors.
     """
-    if (declared := _declared(spec, status)) is not None:
+    is_tested = status >= 400 and status in operation.value_statuses
+    if (declared := _declared(spec, status, by_class=not is_tested)) is not None:
         return declared
     if status in operation.value_statuses:
         return Outcome.OK
@@ -97,9 +99,9 @@ def is_declared(spec: ClientSpec, status: int) -> bool:
     return _declared(spec, status) is not None
 
 
-def _declared(spec: ClientSpec, status: int) -> Outcome | None:
+def _declared(spec: ClientSpec, status: int, *, by_class: bool = True) -> Outcome | None:
     """Return the outcome that the plan gives a status; a number takes precedence over a class."""
-    for name in (str(status), f"{status // 100}xx"):
+    for name in (str(status), f"{status // 100}xx") if by_class else (str(status),):
         if name in spec.unknown_on:
             return Outcome.UNKNOWN
         if name in spec.fail_on:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
+from planc_vocabulary.multiplicities import NEVER
 
 RESULT = "result"
 """The name of the value that an operation returned."""
@@ -27,6 +28,10 @@ class Operations:
     def parameters(self) -> tuple[str, ...]:
         return self.client.operations[self.name].parameters
 
+    @property
+    def label(self) -> str:
+        return replace(self, acknowledged=False).describe()
+
     def describe(self) -> str:
         words = ["acknowledged"] if self.acknowledged else []
         words.append(f"{self.client.name}.{self.name}")
@@ -40,7 +45,7 @@ class Appears(RunExpectation):
     operations: Operations
     id: Any
     times: str
-    """One of "exactly once", "at least once" and "at most once"."""
+    """One of "exactly once", "at least once", "at most once" and, for `no`, "never"."""
     query: Step
     within: Any
     shared_ids: bool = False
@@ -48,11 +53,20 @@ class Appears(RunExpectation):
 
     @property
     def at_least_once(self) -> bool:
-        return self.times != "at most once"
+        return self.times in ("exactly once", "at least once")
 
     @property
     def at_most_once(self) -> bool:
-        return self.times != "at least once"
+        return self.times in ("exactly once", "at most once")
+
+    @property
+    def never(self) -> bool:
+        return self.times == NEVER
+
+    @property
+    def only_awaits(self) -> bool:
+        """Whether no further row of an acknowledged or an unknown operation can fail the check."""
+        return self.times == "at least once" and not self.nothing_else
 
     @property
     def ids_from_results(self) -> bool:
@@ -61,9 +75,10 @@ class Appears(RunExpectation):
         return uses and RESULT not in self.operations.parameters
 
     def describe(self) -> str:
+        which, times = ("no", "") if self.never else ("every", f" {self.times}")
         return (
-            f"every {self.operations.describe()} {'per' if self.shared_ids else 'by'} "
-            f"{describe(self.id)} appears {self.times} in {self.query.describe()} "
+            f"{which} {self.operations.describe()} {'per' if self.shared_ids else 'by'} "
+            f"{describe(self.id)} appears{times} in {self.query.describe()} "
             f"within {describe(self.within)}s{' and nothing else' if self.nothing_else else ''}"
         )
 
@@ -106,7 +121,10 @@ def appears(
     per: Any = None,
     nothing_else: bool = False,
 ) -> Expr:
-    """Expect the acknowledged operations in a query's result, and no refused one."""
+    """Expect the acknowledged operations in a query's result, and no refused one.
+
+    If `times` is "never", expect no acknowledged operation there.
+    """
     assert isinstance(query, Step)
     shared = per is not None
     return Appears(operations, per if shared else by, times, query, within, shared, nothing_else)

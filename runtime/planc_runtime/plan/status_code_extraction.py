@@ -13,8 +13,8 @@ _NAMES = frozenset({"code", "status", "exit"})
 
 
 def statuses_in(expression: Any) -> frozenset[int]:
-    """Return the numbers that a response's status is compared with by `==`."""
-    return frozenset(each for each in _found(expression, ("==",)) if isinstance(each, int))
+    """Return the numbers that a response's status is compared with by `==` or `!=`."""
+    return frozenset(each for each in _found(expression, ("==", "!=")) if isinstance(each, int))
 
 
 def awaited_statuses(condition: Any) -> frozenset[int | str]:
@@ -29,7 +29,7 @@ def _found(part: Any, symbols: tuple[str, ...]) -> Iterator[Any]:
             Binary(left=Var(name=name), right=other) | Binary(left=other, right=Var(name=name))
         ) if name in _NAMES and part.symbol in symbols:
             listed = other.members if isinstance(other, Items) else other
-            is_list = part.symbol != "==" and isinstance(listed, list | tuple)
+            is_list = part.symbol not in ("==", "!=") and isinstance(listed, list | tuple)
             yield from listed if is_list else (other,)
         case Mapping():
             for inner in part.values():

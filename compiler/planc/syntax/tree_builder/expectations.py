@@ -12,6 +12,7 @@ from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.faults import Faults
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MODELS, NO_LOST_WRITES
 from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, STATISTICS, TARGET
+from planc_vocabulary.multiplicities import NEVER
 
 
 class Expectations(Faults):
@@ -78,6 +79,10 @@ class Expectations(Faults):
         return n.ExpectAppears(
             span, selection, expression, shared, times, query, within, nothing_else is not None
         )
+
+    def expect_never_appears(self, span: Span, children: Children) -> n.ExpectAppears:
+        selection, identity, query, within = children
+        return self.expect_appears(span, [selection, identity, NEVER, query, within, None])
 
     def expect_agrees(self, span: Span, children: Children) -> n.ExpectAgrees:
         first, second, keys, within = children

@@ -45,15 +45,18 @@ def agreement_verdict(
     *,
     keyed: bool,
     required: Collection[str] = (),
+    skipped: int = 0,
 ) -> Verdict:
     """Return the verdict.
 
     `keyed` is true if the statement has `for each`, and `required` has the fields that only the
-    first call returned, although they may be stale there or lost in the second.
+    first call returned, although they may be stale there or lost in the second. `skipped` is the
+    number of operations that lack the `result` which the calls use.
     """
     total = counted(len(subjects), "key")
+    left_out = f"; skipped {counted(skipped, 'operation')} without a result" if skipped else ""
     if not subjects:
-        return Verdict(Result.INCONCLUSIVE, "`for each` selected nothing to compare")
+        return Verdict(Result.INCONCLUSIVE, f"`for each` selected nothing to compare{left_out}")
     if failed := [each for each in subjects if each.comparison.state == "differs"]:
         if keyed:
             measured = f"{len(failed):,} of {total} differed for {within:g} s"
@@ -62,6 +65,7 @@ def agreement_verdict(
             measured = f"{different} remained on only one side for {within:g} s"
         if any(each.comparison.is_intermittent for each in failed):
             measured += ", except in some reads"
+        measured += left_out
         lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
         return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed)).leading_with(
             list(_lines(each, faults, keyed)) for each in failed
@@ -81,7 +85,7 @@ def agreement_verdict(
     if keyed:
         empty = sum(not each.comparison.rows for each in subjects)
         absent = f", of which {empty:,} had no value on either side" if empty else ""
-        measured = f"the results agreed for {total}{absent}"
+        measured = f"the results agreed for {total}{absent}{left_out}"
     ignored = list(dict.fromkeys(name for each in subjects for name in each.comparison.ignored))
     if not ignored:
         return Verdict(Result.PASSED, measured)

@@ -16,6 +16,8 @@ from planc_runtime.checkers.cross_service.appearances import (
     check_appearances,
 )
 from planc_runtime.checkers.cross_service.evidence import counted, operation_line
+from planc_runtime.checkers.cross_service.id_shapes import similar_rows
+from planc_runtime.checkers.cross_service.remarks import SLOW_PASS
 from planc_runtime.checkers.cross_service.repeats_across_restarts import repeats_across, unspanned
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import value_text
@@ -27,6 +29,7 @@ _FIRST = 6
 """The number of violations of each kind that come first, so that a terminal shows all kinds."""
 _LISTED = 200
 """The maximum number of violations of each kind in the evidence."""
+_DRAWN = 3 * _FIRST
 _EXAMPLES = 3
 
 
@@ -37,14 +40,24 @@ def appearance_verdict(
     faults: Sequence[FaultWindow] = (),
     error: str = "",
     restarts: Sequence[Fault] = (),
+    samples: Sequence[Any] = (),
 ) -> Verdict:
-    """Return the verdict. `error` is the reason why no snapshot is final, if none is."""
+    """Return the verdict. `error` is the reason why no snapshot is final, if none is.
+
+    `samples` has the ids that the query has returned outside of the snapshots.
+    """
     findings = check_appearances(requests, snapshots, rule)
     if findings.violations or (findings.unexplained and rule.nothing_else):
         return _failure(findings, rule, faults)
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
         kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
         return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:], kind=kind)
+    similar = 0
+    if rule.never:
+        polled = {id(each.ids): each.ids for each in snapshots}.values()
+        rows = [*(row for ids in polled for row in ids), *samples]
+        if not (similar := similar_rows(requests, rows)):
+            return _unmatchable(requests, rows)
     tests_repeats = rule.shared_ids and rule.at_most_once
     if tests_repeats and not findings.repeated:
         reason = (
@@ -68,14 +81,17 @@ def appearance_verdict(
         return Verdict(Result.INCONCLUSIVE, reason, kind=ResultKind.NO_REPEAT)
     refused = sum(each.operation.outcome is Outcome.FAIL for each in requests)
     unknown = len(requests) - refused - sum(each.acknowledged for each in requests)
-    parts = [
-        f"{findings.found:,} of {counted(findings.required, 'acknowledged operation')} appeared"
-    ]
+    required = counted(findings.required, "acknowledged operation")
+    parts = [f"{findings.found:,} of {required} appeared"]
+    if rule.never:
+        parts = [f"the rows of {required} were gone"]
     if findings.complete_at is not None:
         parts[0] += f" within {findings.complete_at - rule.since:.3f} s"
     parts += ["none twice"] if rule.at_most_once else []
-    parts += [f"none of {refused:,} refused"] if refused else []
+    parts += [f"none of {refused:,} refused"] if refused and not rule.never else []
     measured = ", ".join(parts)
+    if similar:
+        measured += f"; the query has returned {counted(similar, 'row')} with such an id"
     if tests_repeats:
         measured += f"; {counted(findings.repeated, 'id')} repeated"
     if across := max((repeats_across(requests, each) for each in ended), default=0):
@@ -85,9 +101,22 @@ def appearance_verdict(
     if unknown:
         measured += f"; {unknown:,} had an unknown outcome"
     if findings.other_rows:
-        rows = counted(len(findings.other_rows), "other row")
-        measured += f"; ignored {rows}" if findings.unexplained else f", which may explain {rows}"
-    return Verdict(Result.PASSED, measured, data={"acknowledged": findings.required})
+        other = counted(len(findings.other_rows), "other row")
+        measured += f"; ignored {other}" if findings.unexplained else f", which may explain {other}"
+    remarks = [SLOW_PASS] if findings.late else []
+    data = {"acknowledged": findings.required}
+    return Verdict(Result.PASSED, measured, data=data, remarks=remarks)
+
+
+def _unmatchable(requests: Sequence[Request], rows: Sequence[Any]) -> Verdict:
+    example = value_text(next(each.id for each in requests if each.id is not None))
+    reason = f"the query never returned an id like {example}, so a wrong query or id would pass too"
+    advice = (
+        f"it returned {', '.join(map(value_text, rows[-_EXAMPLES:]))}; check the id after `by`"
+        if rows
+        else "keep some rows, or make the same call before the deletion"
+    )
+    return Verdict(Result.INCONCLUSIVE, reason, evidence=[advice], kind=ResultKind.VACUOUS)
 
 
 def _threatened(requests: Sequence[Request], restart: Fault, rule: Rule) -> int:
@@ -105,7 +134,8 @@ def _threatened(requests: Sequence[Request], restart: Fault, rule: Rule) -> int:
 
 
 def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> Verdict:
-    by_kind: dict[str, list[Violation]] = {kind: [] for kind in get_args(Kind)}
+    kinds = [kind for kind in get_args(Kind) if (kind == "still present") is rule.never]
+    by_kind: dict[str, list[Violation]] = {kind: [] for kind in kinds}
     for each in sorted(findings.violations, key=lambda v: v.requests[0].operation.invoked):
         by_kind[each.kind].append(each)
     counts = {kind: len(found) for kind, found in by_kind.items()}
@@ -125,7 +155,7 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
     if shown:
         data |= _counterexample([*shown, *rest])
     measured += f" ({counted(findings.required, 'operation')} acknowledged)"
-    symptom = DUPLICATED if counts[DUPLICATED] else ""
+    symptom = DUPLICATED if counts.get(DUPLICATED) else ""
     verdict = Verdict(Result.FAILED, measured, evidence=lines, data=data, symptom=symptom)
     of_each_kind = [_line(found[0], faults) for found in by_kind.values() if found]
     examples = dict.fromkeys([*notes, *of_each_kind, *lines])
@@ -135,7 +165,7 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
     """Return the data of the report's diagram. Calls that the history omits are not part of it."""
     marks = {
-        request.operation.index: (request.operation, each.kind.split()[0])
+        request.operation.index: (request.operation, each.kind.removeprefix("still ").split()[0])
         for each in violations
         for request in _blamed(each)
         if request.operation.index >= 0
@@ -144,7 +174,7 @@ def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
         return {}
     operations = [operation for operation, _ in marks.values()]
     # The diagram is limited to the first violations of each kind, so that it stays legible.
-    drawn = operations[: _FIRST * len(get_args(Kind))]
+    drawn = operations[:_DRAWN]
     evidence = counterexample_data(drawn, marks.keys(), mark=marks[drawn[0].index][1])
     evidence["omitted"] = len(operations) - len(drawn)
     for each in evidence["operations"]:
@@ -153,8 +183,8 @@ def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
 
 
 def _blamed(violation: Violation) -> list[Request]:
-    missing = violation.kind == "missing"
-    return [each for each in violation.requests if each.acknowledged or not missing][:_EXAMPLES]
+    is_promise = violation.kind in ("missing", "still present")
+    return [each for each in violation.requests if each.acknowledged or not is_promise][:_EXAMPLES]
 
 
 def _line(violation: Violation, faults: Sequence[FaultWindow]) -> str:
@@ -209,12 +239,15 @@ def _doubt(
             "identify operations by a parameter with the role `value`, or write `per` instead of "
             "`by` if operations with one id must produce one row",
         ]
-    if findings.late:
+    if findings.late and not rule.is_queued:
         late = counted(len(findings.late), "operation")
+        verb = "had gone" if rule.never else "appeared"
         return [
-            f"the query was too slow to show whether {late} appeared before the deadline",
+            f"the query was too slow to show whether {late} {verb} before the deadline",
             *lines(findings.late),
         ]
+    if rule.never:
+        return []
     if not findings.found:
         return [
             f"none of {counted(findings.required, 'acknowledged operation')} appeared",

@@ -2,7 +2,7 @@
 
 It counts the ids in each snapshot of a query, so its cost is linear in operations and rows. A
 duplicate or a refused operation is a violation in any snapshot. A missing operation is one only in
-a snapshot that began at or after the deadline.
+a snapshot that began at or after the deadline, and so is the row of one that must never appear.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from planc_runtime.checkers.cross_service.row_values import Normalizer
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 
-Kind = Literal["missing", "duplicated", "refused but present"]
+Kind = Literal["missing", "duplicated", "refused but present", "still present"]
 _NOT_RECEIVED = UNANSWERED | {ReplyClass.LOGIN_FAILED}
 
 
@@ -64,6 +64,10 @@ class Rule:
     """True if the operations with one id are attempts of a single request (`per`)."""
     nothing_else: bool = False
     ids_from_results: bool = False
+    never: bool = False
+    """True if the acknowledged operations are deletions, whose rows must be gone."""
+    is_queued: bool = False
+    """True if a snapshot consists of lookups, each fast enough, that had to wait for each other."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +89,8 @@ class Findings:
     """The number of operations that were acknowledged when the check began."""
     found: int = 0
     """The number of those that appeared."""
+    awaited: list[Request] = field(default_factory=list)
+    """The required operations for which the latest snapshot of a node is not right."""
     repeated: int = 0
     """The number of ids that the service received again, and may have accepted at least once."""
     late: list[Request] = field(default_factory=list)
@@ -100,9 +106,9 @@ class Findings:
     explainable: int = 0
     """The number of operations without an id that may have produced one of `other_rows`."""
     complete_at: float | None = None
-    """The time by which every required operation had appeared."""
+    """The time by which every required operation had appeared, or had gone."""
     has_relapsed: bool = False
-    """True if a snapshot lacked a required operation that an earlier one had."""
+    """True if a snapshot was wrong about a required operation, and an earlier one was right."""
 
 
 def check_appearances(
@@ -112,11 +118,56 @@ def check_appearances(
     return _Checker(requests, snapshots, rule).check()
 
 
+def may_be_refuted(requests: Sequence[Request], rule: Rule) -> bool:
+    """Return whether a row may still come that belongs to a refused operation."""
+    accepted = {canonical(each.id) for each in requests if each.acknowledged and rule.shared_ids}
+    return any(
+        each.operation.completed is None
+        or (
+            each.operation.outcome is Outcome.FAIL
+            and each.operation.reply_class not in _NOT_RECEIVED
+            and canonical(each.id) not in accepted
+        )
+        for each in requests
+    )
+
+
+def shown_effects(
+    requests: Sequence[Request], snapshots: Sequence[Snapshot], rule: Rule
+) -> list[tuple[Operation, bool]]:
+    """Return the operations with an unknown outcome, and whether the last poll shows each effect.
+
+    It omits those whose id is not known, or is also that of an acknowledged operation.
+    """
+    unknown = [
+        each
+        for each in requests
+        if each.id is not None and not each.acknowledged
+        if each.operation.outcome is Outcome.UNKNOWN and each.operation.invoked < rule.since
+    ]
+    final = {each.node: each.ids for each in snapshots if each.final}
+    if not (unknown and final):
+        return []
+    rows, normalizer = [row for ids in final.values() for row in ids], Normalizer()
+    normalizer.learn([*(each.id for each in requests), *rows])
+    present = set(map(normalizer.key, rows))
+    acknowledged = {normalizer.key(each.id) for each in requests if each.acknowledged}
+    return [
+        (each.operation, (key in present) != rule.never)
+        for each in unknown
+        if (key := normalizer.key(each.id)) not in acknowledged
+    ]
+
+
 def _is_repeated(group: Sequence[Request]) -> bool:
     attempts = [each.operation for each in group]
     refused = [o for o in attempts if o.outcome is Outcome.FAIL]
     unsent = sum(o.reply_class in _NOT_RECEIVED for o in refused)
     return len(refused) < len(attempts) and len(attempts) - unsent > 1
+
+
+def _is_ambiguous(group: Sequence[Request]) -> bool:
+    return len(group) > 1 and any(each.operation.outcome is not Outcome.FAIL for each in group)
 
 
 class _Checker:
@@ -144,6 +195,7 @@ class _Checker:
         self._violations: dict[tuple[Kind, Hashable], Violation] = {}
         self._first_seen: dict[str, dict[Hashable, float]] = {}
         self._last_seen: dict[str, dict[Hashable, float]] = {}
+        self._first_gone: dict[str, dict[Hashable, float]] = {}
         self._findings = Findings()
 
     def check(self) -> Findings:
@@ -151,15 +203,26 @@ class _Checker:
         ids: Sequence[Any] | None = None
         keys: list[Hashable] = []
         counts = Counter[Hashable]()
+        latest: dict[str, Counter[Hashable]] = {}
         for snapshot in self._snapshots:
             # Snapshots share their list for as long as the query returns the same rows.
             if snapshot.ids is not ids:
                 ids, keys = snapshot.ids, list(map(self._normalizer.key, snapshot.ids))
                 counts = Counter(keys)
+            latest[snapshot.node] = counts
+            if rule.never:
+                self._check_gone(snapshot, counts)
+                continue
             self._check_other_rows(snapshot, keys, self._check_present(snapshot, counts))
             if snapshot.final and rule.at_least_once:
                 self._check_missing(snapshot, counts)
         findings.violations = list(self._violations.values())
+        findings.awaited = [
+            request
+            for key in self._required
+            if not all(self._is_right(key, each[key]) for each in latest.values())
+            for request in self._groups[key]
+        ]
         findings.unidentified = [each for each in self._anonymous if each.acknowledged]
         findings.required = sum(self._required.values())
         findings.required += sum(each.acknowledged_by(rule.since) for each in self._anonymous)
@@ -171,11 +234,7 @@ class _Checker:
         if rule.shared_ids:
             findings.repeated = sum(map(_is_repeated, self._groups.values()))
         else:
-            findings.ambiguous = [
-                group
-                for group in self._groups.values()
-                if len(group) > 1 and any(e.operation.outcome is not Outcome.FAIL for e in group)
-            ]
+            findings.ambiguous = list(filter(_is_ambiguous, self._groups.values()))
         return findings
 
     def _check_present(self, snapshot: Snapshot, counts: Counter[Hashable]) -> set[Hashable]:
@@ -217,18 +276,39 @@ class _Checker:
         findings.other_rows, findings.explainable = rows, possible
 
     def _check_missing(self, snapshot: Snapshot, counts: Counter[Hashable]) -> None:
-        rule, findings = self._rule, self._findings
-        latest = rule.since + rule.within + tolerance(rule.within)
         for key in self._required:
             group, count = self._groups[key], counts[key]
             if count < self._rows_needed(group):
                 seen = self._last_seen[snapshot.node].get(key)
                 self._report(key, Violation("missing", group, snapshot, count, seen))
                 continue
-            first = self._first_seen[snapshot.node][key]
-            findings.complete_at = max(first, findings.complete_at or first)
-            if first > latest:
-                findings.late.append(group[0])
+            self._settled(group[0], self._first_seen[snapshot.node][key])
+
+    def _check_gone(self, snapshot: Snapshot, counts: Counter[Hashable]) -> None:
+        first_gone = self._first_gone.setdefault(snapshot.node, {})
+        for key in self._required:
+            group, count = self._groups[key], counts[key]
+            if not count:
+                first_gone.setdefault(key, snapshot.ended)
+                if snapshot.final:
+                    self._settled(group[0], first_gone[key])
+                continue
+            self._findings.has_relapsed |= key in first_gone
+            # A key that is deleted several times may have been created again.
+            if snapshot.final and (self._rule.shared_ids or not _is_ambiguous(group)):
+                self._report(key, Violation("still present", group, snapshot, count))
+
+    def _settled(self, request: Request, time: float) -> None:
+        """Record the time at which a snapshot was first right about an operation."""
+        rule, findings = self._rule, self._findings
+        findings.complete_at = max(time, findings.complete_at or time)
+        if time > rule.since + rule.within + tolerance(rule.within):
+            findings.late.append(request)
+
+    def _is_right(self, key: Hashable, count: int) -> bool:
+        if self._rule.never:
+            return not count
+        return not self._rule.at_least_once or count >= self._rows_needed(self._groups[key])
 
     def _rows_needed(self, group: Sequence[Request]) -> int:
         """Return 1, unless the service has issued one id for different requests."""

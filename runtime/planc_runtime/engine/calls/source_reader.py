@@ -12,7 +12,7 @@ from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.requests import NOTHING
@@ -20,6 +20,8 @@ from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.undecodable_body import Undecodable
 from planc_vocabulary.additions import Added
 from planc_vocabulary.protocols import get_protocol
+
+_NOT_FOUND = (404, 410)
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,11 +33,17 @@ class Unreadable:
     """True if the response said that the key does not exist."""
     cluster: str | None = field(default=None, compare=False)
     """The cluster that was asked, if it is known."""
+    throttled: bool = field(default=False, compare=False)
+    """True if a rate limiter refused the call."""
 
 
 def errors_in(results: Mapping[str, Any]) -> list[str]:
     """Return why nodes gave no data. An absent key is data."""
     return [e.reason for e in results.values() if isinstance(e, Unreadable) and not e.absent]
+
+
+def is_throttled(results: Mapping[str, Any]) -> bool:
+    return any(isinstance(each, Unreadable) and each.throttled for each in results.values())
 
 
 def values_in(results: Mapping[str, Any]) -> dict[str, Any]:
@@ -98,7 +106,9 @@ class SourceReader:
             return Unreadable(error.message)
         if not 200 <= (status := fields["status"]) < 300:
             return Unreadable(
-                f"{step.describe()} answered {quote().response}", status in (404, 410)
+                f"{step.describe()} answered {quote().response}",
+                status in _NOT_FOUND,
+                throttled=status in THROTTLED_STATUSES,
             )
         return _default_value(fields, "json")
 
@@ -106,14 +116,19 @@ class SourceReader:
         client, name, *arguments = step.arguments
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self.executor.observe(client, name, arguments, on, origin)
+        # A `returns` that tests the status would make a value of a limiter's refusal.
+        if (status := (reply.last_step or reply).fields.get("status")) in THROTTLED_STATUSES:
+            reason = f"{step.describe()} was refused by a rate limiter with {status}"
+            return Unreadable(reason, cluster=reply.cluster_tag.name, throttled=True)
         if reply.outcome is not Outcome.OK:
             node = f" on {reply.display_node}" if reply.node else ""
             reason = f"{step.describe()}{node} ended {reply.outcome.value}: {error_text(reply)}"
-            return Unreadable(
-                reason,
-                reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT),
-                reply.cluster_tag.name,
-            )
+            is_absent = reply.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
+            # `unknown on 4xx` doubts whether a write had an effect. It says nothing about a read.
+            if reply.outcome is Outcome.UNKNOWN and "4xx" in client.unknown_on:
+                is_declared = client.absent_when is not None or str(status) in client.unknown_on
+                is_absent = status in _NOT_FOUND and not is_declared
+            return Unreadable(reason, is_absent, reply.cluster_tag.name)
         fields = get_protocol(client.over, client.program).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:
             return reply.value

@@ -7,16 +7,13 @@ it. Consecutive reads of one call cannot. They only add violations: a failed one
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from planc_runtime.checkers.cross_service.agreement import Comparison
+from planc_runtime.engine.calls.read_pace import ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in, values_in
 from planc_runtime.plan.actions import Step
-
-Results = dict[str, Any]
-"""The value of one call on each node."""
 
 _SERIES = 6
 """The number of consecutive reads of a call."""
@@ -29,7 +26,7 @@ _BACKOFF = 1.0
 @dataclass(frozen=True, slots=True)
 class Confirmation:
     reader: SourceReader
-    now: Callable[[], float]
+    pace: ReadPace
     within: float
     is_under_load: bool
     """If so, there are no pauses, because the check has to end before its block does."""
@@ -40,13 +37,13 @@ class Confirmation:
         """Yield further polls of `appears`, each with its start and the results of all calls."""
         if self.is_under_load and not has_relapsed:
             return
-        end = self.now() + self.within
+        end = self.pace.now() + self.within
         for number in range(_SERIES_AFTER_RELAPSE if has_relapsed else 1):
             if number:
                 await self._pause(self.within / _SERIES_AFTER_RELAPSE)
-            began, by_call = self.now(), []
+            began, by_call = self.pace.now(), []
             for step, last in latest:
-                series = await self._series(step) if self.now() <= end else []
+                series = await self._series(step) if self.pace.now() <= end else []
                 # A row that has expired since the deadline is not a source that alternates.
                 counts = has_relapsed or any(each != series[0] for each in series)
                 by_call.append([*(series if counts else ()), *[last] * _SERIES])
@@ -57,19 +54,19 @@ class Confirmation:
         """Continue comparisons that have agreed, until one of them shows a violation."""
         if self.is_under_load:
             return  # Both sides would change during a series.
-        end = self.now() + self.within
+        end = self.pace.now() + self.within
         for first, second, comparison in sorted(agreed, key=lambda e: not e[2].has_relapsed):
-            if self.now() > end or not await self._still_agrees(first, second, comparison):
+            if self.pace.now() > end or not await self._still_agrees(first, second, comparison):
                 return
 
     async def _still_agrees(self, first: Step, second: Step, comparison: Comparison) -> bool:
         # A difference that shows only now needs a whole bound to become a violation.
-        end = self.now() + 2 * self.within
+        end = self.pace.now() + 2 * self.within
         needed = _SERIES_AFTER_RELAPSE if comparison.has_relapsed else 1
-        while needed and self.now() <= end:
-            began, needed = self.now(), needed - 1
+        while needed and self.pace.now() <= end:
+            began, needed = self.pace.now(), needed - 1
             for pair in zip(await self._series(first), await self._series(second), strict=False):
-                comparison.confirm(began, self.now(), *pair)
+                comparison.confirm(began, self.pace.now(), *pair)
                 if comparison.state != "agreed":
                     return False
                 if comparison.differences:
@@ -82,7 +79,9 @@ class Confirmation:
         """Return the results of consecutive reads, up to the first that fails."""
         series = []
         for _ in range(_SERIES):
-            if errors_in(results := await self.reader.read(step)):
+            async with self.pace.slot():
+                results = await self.reader.read(step)
+            if errors_in(results):
                 await self._pause(_BACKOFF)
                 break
             series.append(values_in(results))

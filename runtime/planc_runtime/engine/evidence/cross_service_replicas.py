@@ -17,7 +17,8 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_vocabulary.result_kinds import ResultKind
 
-Check = Callable[[Appears | Agrees, SourceReader], Coroutine[Any, Any, Verdict]]
+Check = Callable[[Appears | Agrees, SourceReader, str], Coroutine[Any, Any, Verdict]]
+"""Its last argument is the node that is checked, or "" for the calls as written."""
 
 _RETRY_TIME = 0.5
 """Seconds after the main check in which a node that has failed a read may still answer."""
@@ -29,14 +30,18 @@ _ADVICE = (
 
 
 async def with_replicas(
-    wanted: Appears | Agrees, check: Check, reader: SourceReader, finder: ReplicaFinder
+    wanted: Appears | Agrees,
+    check: Check,
+    reader: SourceReader,
+    finder: ReplicaFinder,
+    deadline: float,
 ) -> Verdict:
     """Check an invariant as written and on each node, and return the worst verdict."""
     since, variants = finder.context.now(), _variants(wanted, finder)
     readers = {node: reader.untracked() for node in variants}
-    tasks = {node: asyncio.create_task(check(e, readers[node])) for node, e in variants.items()}
+    tasks = {n: asyncio.create_task(check(e, readers[n], n)) for n, e in variants.items()}
     try:
-        verdict = await check(wanted, reader)
+        verdict = await check(wanted, reader, "")
         if not tasks or verdict.result is Result.FAILED:
             return verdict
         if finder.were_disturbed(since):
@@ -45,7 +50,10 @@ async def with_replicas(
         waiting = list(tasks.values())
         while waiting:
             await asyncio.wait(waiting, timeout=_RETRY_TIME)
-            waiting = [e for node, e in tasks.items() if not (e.done() or readers[node].failing)]
+            # The main check may end early, but a node that is still starting has the whole bound.
+            is_over = finder.context.now() >= deadline
+            failing = {node for node in tasks if is_over and readers[node].failing}
+            waiting = [e for node, e in tasks.items() if not (e.done() or node in failing)]
         return _worst(verdict, {n: e.result() if e.done() else None for n, e in tasks.items()})
     finally:
         for task in tasks.values():

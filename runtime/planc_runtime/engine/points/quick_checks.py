@@ -70,7 +70,7 @@ class QuickChecks(Interpreter):
 
     def _cannot_fail_later(self, expectation: Any) -> bool:
         is_round = self._config.options.quick_until is not None and isinstance(expectation, Appears)
-        return is_round and not (expectation.at_most_once or expectation.nothing_else)
+        return is_round and expectation.only_awaits
 
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         """Return whether more time cannot make a check pass."""

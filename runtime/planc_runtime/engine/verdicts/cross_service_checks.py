@@ -1,7 +1,7 @@
 """Polling loops of the invariants across services: `appears` and `agrees with`.
 
 Both watch for the whole bound, because a duplicate or a stale value can follow a good result. The
-pauses grow with the bound, so the number of polls is limited.
+pauses grow with the bound, so the number of polls is limited. Only `at least once` can end early.
 """
 
 from __future__ import annotations
@@ -17,25 +17,34 @@ from planc_runtime.checkers.cross_service.agreement import Comparison, Differenc
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import (
+    Findings,
     Request,
     Rule,
     Snapshot,
     check_appearances,
+    may_be_refuted,
+    shown_effects,
 )
+from planc_runtime.checkers.cross_service.evidence import tolerance
+from planc_runtime.checkers.cross_service.remarks import SLOW_PASS, Effect, unmet_faults
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
+from planc_runtime.engine.calls.read_pace import FEW_KEYS, ReadPace, Results
 from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, errors_in, values_in
 from planc_runtime.engine.clients.sent_operations import sent_operations
-from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation, Results
+from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
+from planc_runtime.engine.evidence.cross_service_lookups import Lookups, Read
 from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
+from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.engine.verdicts.cross_service_notes import CrossServiceNotes
 from planc_runtime.engine.verdicts.cross_service_values import (
     bind,
     ids_in,
@@ -48,7 +57,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
 from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, selects_fields
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import REFUSED
@@ -70,9 +79,12 @@ _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
 """The first pauses, as fractions of the longest."""
 _ATTEMPTS = 3
 """The number of attempts of the query after the deadline."""
-_CONCURRENCY = 4
-_LOOKUPS_PER_LOGIN = 200
-"""Each concurrent lookup logs in, and a password hash takes as long as many reads."""
+_AWAITING_PAUSE = 1.0
+"""The longest pause of a check that can end early."""
+_EARLY_SERIES = 3
+"""The number of series of reads that replace the polls which such a check omits."""
+_EARLY_CONFIRMATION = 5.0
+"""The seconds after which such a series omits the remaining lookups."""
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
 """Frequent queries would keep the nodes waiting for a CPU."""
@@ -81,8 +93,6 @@ _INTERMITTENT_READS = 6
 _REPEAT_SHARE = 0.75
 """The part of a bound in which requests are repeated. A duplicate needs the rest to appear."""
 _CRASHES = ("crash", "lose_unsynced")
-_FEW_KEYS = 50
-"""With more keys than this, those that agree are not read again before the deadline."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +105,10 @@ class CrossServiceChecks:
     reader: SourceReader
     replicas: ReplicaFinder
     simulator: int | None
-    sends_repeats: bool = True
+    pace: ReadPace
+    notes: CrossServiceNotes
+    is_as_written: bool = True
+    """False for the additional check of a single node."""
 
     @property
     def _may_add_reads(self) -> bool:
@@ -113,24 +126,30 @@ class CrossServiceChecks:
         if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
             reason = "the operations of a workload with `processes` are known only after its run"
             return Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
-        return await self._on_all_nodes(wanted, since, within, is_timed)
+        verdict = await self._on_all_nodes(wanted, since, within, is_timed)
+        if isinstance(selection, Operations) and verdict.result is Result.PASSED and is_timed:
+            sent, name = self._operations(selection), selection.label
+            remark = unmet_faults(name, sent, self.oplog.history, self._faults())
+            self.notes.remark(("unmet faults", name), remark)
+        return verdict
 
     async def _on_all_nodes(
         self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
     ) -> Verdict:
-        async def check(variant: Appears | Agrees, reader: SourceReader) -> Verdict:
-            checks = replace(self, reader=reader, sends_repeats=variant is wanted)
+        async def check(variant: Appears | Agrees, reader: SourceReader, node: str) -> Verdict:
+            pace = self.pace.of_node(node)
+            checks = replace(self, reader=reader, pace=pace, is_as_written=not node)
             if isinstance(variant, Appears):
                 return await checks._appears(variant, since, within, is_timed)
             return await checks._agrees(variant, since, within, is_timed)
 
         if self._may_add_reads:
-            return await with_replicas(wanted, check, self.reader, self.replicas)
-        return await check(wanted, self.reader)
+            return await with_replicas(wanted, check, self.reader, self.replicas, since + within)
+        return await check(wanted, self.reader, "")
 
     def _confirmation(self, within: float) -> Confirmation:
         is_under_load = self.phases.load_since is not None
-        return Confirmation(self.reader.untracked(), self.context.now, within, is_under_load)
+        return Confirmation(self.reader.untracked(), self.pace, within, is_under_load)
 
     async def _extended(
         self,
@@ -189,25 +208,35 @@ class CrossServiceChecks:
             wanted.shared_ids,
             wanted.nothing_else,
             wanted.ids_from_results,
+            wanted.never,
         )
         snapshots: list[Snapshot] = []
-        error = ""
+        error, lookups = "", self._lookups(rule)
 
         async def poll() -> None:
             nonlocal error
-            error = await self._poll(wanted, snapshots, rule)
+            error = await self._poll(wanted, snapshots, rule, lookups)
 
-        if self.sends_repeats and (repeats := self._to_repeat(wanted)):
+        if self.is_as_written and (repeats := self._to_repeat(wanted)):
             repeating = self._repeat(wanted, repeats, snapshots, since + within * _REPEAT_SHARE)
             await run_concurrently([poll(), repeating])
         else:
             await poll()
         if not is_timed:
             rule = replace(rule, within=self.context.now() - since)
+        if _is_lookup(wanted):
+            rule = replace(rule, is_queued=lookups.slowest <= within + tolerance(within))
         # Operations that were in flight may have completed during the polls.
-        requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
+        requests = self._requests(wanted)
         restarts = self._restarts(requests[0].operation.invoked if requests else since)
-        verdict = appearance_verdict(requests, snapshots, rule, self._faults(), error, restarts)
+        samples = self._samples(wanted) if wanted.never else ()
+        verdict = appearance_verdict(
+            requests, snapshots, rule, self._faults(), error, restarts, samples
+        )
+        if is_timed:
+            verdict = _with_slow_pass(verdict, lookups.covered_at - since, within)
+        if self.is_as_written and is_timed:
+            self._note_effects(wanted, requests, snapshots, rule)
         if verdict.result is Result.FAILED and rule.nothing_else and self.oplog.is_shared:
             lenient = replace(rule, nothing_else=False)
             rest = appearance_verdict(requests, snapshots, lenient, self._faults(), error)
@@ -218,7 +247,7 @@ class CrossServiceChecks:
                 )
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         # No other violation can be the result of a service that was short of CPU time.
-        if is_timed and kinds == {"missing"}:
+        if is_timed and kinds in ({"missing"}, {"still present"}):
             recount = partial(self._still_missing, wanted, requests, rule)
             return await self._extended(verdict, since, within, recount)
         return verdict
@@ -228,7 +257,7 @@ class CrossServiceChecks:
     ) -> int | None:
         """Return the number of violations if the bound ended now, or None without a result."""
         rule, snapshots = replace(rule, within=self.context.now() - rule.since), list[Snapshot]()
-        if await self._poll(wanted, snapshots, rule):
+        if await self._poll(wanted, snapshots, rule, self._lookups(rule)):
             return None
         return len(check_appearances(requests, snapshots, rule).violations)
 
@@ -240,7 +269,7 @@ class CrossServiceChecks:
         client = wanted.operations.client
         if not (wanted.shared_ids and wanted.at_most_once) or wanted.ids_from_results:
             return []
-        requests = [self._request(wanted, each) for each in self._operations(wanted.operations)]
+        requests = self._requests(wanted)
         if not requests or (client.cookies and client.token is None):
             return []
         return to_repeat(requests, self._restarts(requests[0].operation.invoked))
@@ -268,15 +297,20 @@ class CrossServiceChecks:
             return ids
         return [each for each in ids if not self.oplog.is_earlier_value(each)]
 
-    async def _poll(self, wanted: Appears, snapshots: list[Snapshot], rule: Rule) -> str:
+    async def _poll(
+        self, wanted: Appears, snapshots: list[Snapshot], rule: Rule, lookups: Lookups
+    ) -> str:
         """Add snapshots until one poll at the deadline succeeds, and return the last error."""
         within, deadline = rule.within, rule.since + rule.within
         latest: dict[str, list[Any]] = {}
-        known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
-        are_records = isinstance(next((each for each in known if each is not None), None), Mapping)
+        is_lookup, are_records = _is_lookup(wanted), self._are_records(wanted)
+        awaits = self.pace.is_on and wanted.only_awaits
 
         def record(began: float, results: list[Results], is_due: bool) -> list[str]:
-            rows = joined_rows(results) if _is_lookup(wanted) else results[0]
+            rows = joined_rows(results) if is_lookup else results[0]
+            for value in rows.values():
+                if value and isinstance(value, list | tuple):
+                    self.notes.rows.setdefault(_source(wanted), {})[wanted.describe()] = value
             found = {
                 node: self._of_this_run(ids_in(value, wanted.id, are_records=are_records))
                 for node, value in rows.items()
@@ -290,32 +324,70 @@ class CrossServiceChecks:
                     snapshots.append(Snapshot(began, ended, latest[node], node, final))
             return errors
 
+        def findings() -> Findings:
+            return check_appearances(self._requests(wanted), snapshots, rule)
+
+        async def confirm(seconds: float, *, has_relapsed: bool, is_due: bool) -> None:
+            calls = [(each.step, each.results) for each in reads]
+            polls = self._confirmation(seconds).polls(calls, has_relapsed=has_relapsed)
+            async for began, results in polls:
+                record(began, results, is_due)
+
+        async def is_complete() -> bool:
+            """Return whether everything has appeared, also in further reads of a balancer."""
+            for _ in range(1 if is_lookup else _EARLY_SERIES):
+                if (found := findings()).awaited or found.has_relapsed:
+                    return False
+                await confirm(min(within, _EARLY_CONFIRMATION), has_relapsed=False, is_due=False)
+            return not findings().has_relapsed and self._is_calm(wanted, rule)
+
         attempts, is_due, pauses = 0, False, _pauses(within)
         while True:
-            began = self.context.now()
-            is_due = is_due or began >= deadline
-            reads = await self._read_query(wanted)
-            errors = record(began, [results for _, results in reads], is_due)
+            is_due = is_due or self.context.now() >= deadline
+            may_end = awaits and not is_due and self._is_calm(wanted, rule)
+            if is_lookup:
+                awaited = findings().awaited if self.pace.is_on and snapshots else []
+                reads = await self._look_up(wanted, lookups, awaited, is_due, may_end)
+            else:
+                began, (results,) = await self.pace.read(self.reader, wanted.query)
+                reads = [Read(wanted.query, results, began)]
+            began = min((each.began for each in reads), default=self.context.now())
+            errors = record(began, [each.results for each in reads], is_due)
             attempts += is_due
-            if is_due and (not errors or attempts >= _ATTEMPTS):
+            # Among many lookups, a few may each fail once.
+            tried = lookups.attempts if self.pace.is_on and lookups.has_failed else attempts
+            if is_due and (not errors or tried >= _ATTEMPTS):
                 break
+            if may_end and not errors and lookups.is_covered and await is_complete():
+                record(began, [each.results for each in reads], True)
+                return ""
             pause, left = next(pauses), deadline - self.context.now()
+            pause = min(pause, _AWAITING_PAUSE) if may_end else pause
             await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
             is_due = is_due or left <= pause
-        if within and self._may_add_reads and not errors:
-            requests = [self._request(wanted, e) for e in self._operations(wanted.operations)]
-            if not (findings := check_appearances(requests, snapshots, rule)).violations:
-                polls = self._confirmation(within).polls(reads, has_relapsed=findings.has_relapsed)
-                async for began, results in polls:
-                    record(began, results, True)
+        if within and self._may_add_reads and not errors and not (found := findings()).violations:
+            await confirm(within, has_relapsed=found.has_relapsed, is_due=True)
         return "; ".join(errors)
 
-    async def _read_query(self, wanted: Appears) -> list[tuple[Step, Results]]:
-        """Return the query's calls with their results. A lookup has one for each operation."""
+    def _is_calm(self, wanted: Appears, rule: Rule) -> bool:
+        """Return whether nothing is under way that could fail a check whose rows have appeared."""
+        is_faulty = any(each.end is None or each.end > rule.since for each in self.faults.windows())
+        if is_faulty or self.phases.load_since is not None:
+            return False
+        return not may_be_refuted(self._requests(wanted), rule)
+
+    async def _look_up(
+        self,
+        wanted: Appears,
+        lookups: Lookups,
+        awaited: Sequence[Request],
+        is_due: bool,
+        may_end: bool,
+    ) -> list[Read]:
+        """Return the latest read of each operation's lookup, after a pass over them."""
         selection = wanted.operations
-        if not _is_lookup(wanted):
-            return [(wanted.query, await self.reader.read(wanted.query))]
         steps: dict[Hashable, Step] = {}
+        open_operations, open_keys = {id(each.operation) for each in awaited}, set[Hashable]()
         for operation in self._operations(selection):
             names, used = names_of(operation, selection), list[Any]()
             try:
@@ -323,30 +395,48 @@ class CrossServiceChecks:
             except Missing as missing:
                 if is_acknowledged(operation, selection.client):
                     reason = f"its arguments are not known: {missing.message}"
-                    return [(wanted.query, {"": Unreadable(reason)})]
+                    lookups.has_failed = False
+                    return [Read(wanted.query, {"": Unreadable(reason)}, self.context.now())]
             else:
-                steps[canonical(used)] = step
-        reads: list[tuple[Step, Results]] = []
-        queue, has_failed = iter(steps.values()), False
+                steps[key := canonical(used)] = step
+                open_keys.update([key] if id(operation) in open_operations else ())
+        return await lookups.read(steps, open_keys, is_due=is_due, watches=not may_end)
 
-        async def look_up() -> None:
-            nonlocal has_failed
-            for step in queue:
-                reads.append((step, results := await self.reader.read(step)))
-                if has_failed:
-                    return
-                has_failed = bool(errors_in(results))
+    def _lookups(self, rule: Rule) -> Lookups:
+        return Lookups(self.reader, self.pace, rule.since + rule.within)
 
-        await run_concurrently(
-            look_up() for _ in range(self._concurrency(wanted.query, len(steps)))
+    def _are_records(self, wanted: Appears) -> bool:
+        known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
+        return isinstance(next((each for each in known if each is not None), None), Mapping)
+
+    def _samples(self, wanted: Appears) -> list[Any]:
+        """Return the ids that the query has returned to other checks, to calls and to flows."""
+        query, values = wanted.query, list[Any](self.notes.rows.get(_source(wanted), {}).values())
+        if query.kind == "call" and (_is_lookup(wanted) or not query.arguments[2:]):
+            values += [
+                each.value
+                for client, each in sent_operations(self.oplog, self.phases)
+                if client is query.arguments[0] and each.f == query.arguments[1]
+            ]
+        are_records = self._are_records(wanted)
+        found = (
+            ids_in(joined_rows([{"": each}])[""], wanted.id, are_records=are_records)
+            for each in values
         )
-        return reads
+        return [each for ids in found if not isinstance(ids, Unreadable) for each in ids]
 
-    def _concurrency(self, query: Step, lookups: int) -> int:
-        token = query.arguments[0].token if query.kind == "call" else None
-        if self.simulator is None and token is not None and not token.once:
-            return min(_CONCURRENCY, 1 + lookups // _LOOKUPS_PER_LOGIN)
-        return _CONCURRENCY
+    def _note_effects(
+        self, wanted: Appears, requests: Sequence[Request], seen: Sequence[Snapshot], rule: Rule
+    ) -> None:
+        query, selection = wanted.query, wanted.operations
+        source = query.describe().removeprefix("call ")
+        place = source, describe(query.options.get("on")), describe(wanted.id), wanted.never
+        effects = (Effect(*each, source) for each in shown_effects(requests, seen, rule))
+        name = f"{selection.client.name}.{selection.name}"
+        self.notes.add_effects(name, place, effects, self._faults())
+
+    def _requests(self, wanted: Appears) -> list[Request]:
+        return [self._request(wanted, each) for each in self._operations(wanted.operations)]
 
     def _request(self, wanted: Appears, operation: Operation) -> Request:
         scope = self.context.scope(names=names_of(operation, wanted.operations))
@@ -360,13 +450,15 @@ class CrossServiceChecks:
 
     async def _agrees(self, wanted: Agrees, since: float, within: float, is_timed: bool) -> Verdict:
         calls: dict[Hashable, tuple[Step, Step, Operation | None]] = {}
+        skipped = 0
         for names, operation in self._bindings(wanted):
             scope, used = self.context.scope(names=names), list[Any]()
             try:
                 first, second = (bind(e, names, scope, used) for e in (wanted.first, wanted.second))
             except Missing as missing:
                 if operation is not None and not operation.succeeded:
-                    continue  # It has no result, so there is nothing to look up.
+                    skipped += 1  # It has no result, so there is nothing to look up.
+                    continue
                 reason = f"the arguments of the calls are not known: {missing.message}"
                 return Verdict(Result.INCONCLUSIVE, reason)
             calls[canonical([show(e) if isinstance(e, NodeSet) else e for e in used])] = (
@@ -376,22 +468,24 @@ class CrossServiceChecks:
             )
         columns: dict[str, None] = {}
         fields = FieldEvidence(partial(sent_operations, self.oplog, self.phases))
-        pending = []
+        keyed, subjects, compared = wanted.each is not None, list[Subject](), list[Pair]()
         for first, second, last in calls.values():
-            comparison = Comparison(
-                since, within, columns, partial(fields.is_shared, first, second)
-            )
-            pending.append((first, second, Subject(_names(first, second), comparison, last)))
-        subjects = [subject for _, _, subject in pending]
-        compared = [(first, second, subject.comparison) for first, second, subject in pending]
-        pauses = _pauses(within)
+            is_shared = partial(fields.is_shared, first, second)
+            comparison = Comparison(since, within, columns, is_shared, is_queued=keyed)
+            subjects.append(Subject(_names(first, second), comparison, last))
+            compared.append(Pair(first, second, comparison))
+        if self.pace.is_on:
+            # A cache is most likely stale after an unknown outcome, and its entries expire.
+            places = sorted(range(len(subjects)), key=lambda at: not _is_unknown(subjects[at]))
+            compared = [compared[at] for at in places]
+        rounds = Rounds(self.reader, self.pace, since, within, keyed)
+        pending, pauses = compared, _pauses(within)
         while pending:
-            every = len(subjects) <= _FEW_KEYS or self.context.now() >= since + within
-            queue = iter([each for each in pending if every or _is_unsettled(each[2].comparison)])
-            await run_concurrently(self._compare(queue) for _ in range(_CONCURRENCY))
-            pending = [each for each in pending if each[2].comparison.state == "open"]
+            every = len(subjects) <= FEW_KEYS or self.context.now() >= since + within
+            await rounds.read([e for e in pending if every or _is_unsettled(e.comparison)])
+            pending = [each for each in pending if each.comparison.state == "open"]
             if pending:
-                left = min(each[2].comparison.due for each in pending) - self.context.now()
+                left = min(each.comparison.due for each in pending) - self.context.now()
                 pause = min(next(pauses), left) if left > 0 else 0.0
                 await asyncio.sleep(max(pause, _retry_pause(within) / 4))
         for each in subjects:
@@ -399,24 +493,24 @@ class CrossServiceChecks:
                 each.comparison.state = "agreed"
         if within and self._may_add_reads and all(e.comparison.state == "agreed" for e in subjects):
             await self._confirmation(within).compare(compared)
-        keyed = wanted.each is not None
         left_out = {name for each in subjects for name in each.comparison.ignored}
         # A field that some keys have is not left out on purpose.
         required = left_out.intersection(columns)
         if left_out and not selects_fields(wanted.second, columns, left_out):
             required |= fields.data_fields(left_out, [each.comparison for each in subjects])
         verdict = agreement_verdict(
-            subjects, within, self._faults(), keyed=keyed, required=required
+            subjects, within, self._faults(), keyed=keyed, required=required, skipped=skipped
         )
+        if is_timed and subjects:
+            covered_at = max(each.comparison.first_read for each in subjects)
+            verdict = _with_slow_pass(verdict, covered_at - since, within)
         if is_timed and verdict.result is Result.FAILED:
-            failed = [each for each in compared if each[2].state == "differs"]
+            failed = [each for each in compared if each.comparison.state == "differs"]
             recount = partial(self._still_different, failed, keyed=keyed)
             return await self._extended(verdict, since, within, recount)
         return verdict
 
-    async def _still_different(
-        self, failed: Sequence[tuple[Step, Step, Comparison]], *, keyed: bool
-    ) -> int | None:
+    async def _still_different(self, failed: Sequence[Pair], *, keyed: bool) -> int | None:
         """Return the number of keys or rows whose difference remains, or None without a result.
 
         New differences do not count, because they may be the lag of a load that still runs.
@@ -432,15 +526,6 @@ class CrossServiceChecks:
                     break
             count += bool(remaining) if keyed else len(remaining)
         return count
-
-    async def _compare(self, queue: Iterator[tuple[Step, Step, Subject]]) -> None:
-        for first, second, subject in queue:
-            began = self.context.now()
-            sides = [await self.reader.read(first), await self.reader.read(second)]
-            if errors := [reason for side in sides for reason in errors_in(side)]:
-                subject.comparison.failed(began, errors[0])
-            else:
-                subject.comparison.update(began, self.context.now(), *map(values_in, sides))
 
     def _bindings(self, wanted: Agrees) -> Iterator[tuple[Mapping[str, Any], Operation | None]]:
         """Yield the variables of each comparison, with the operation that they come from."""
@@ -503,6 +588,24 @@ class CrossServiceChecks:
 
 def _is_lookup(wanted: Appears) -> bool:
     return uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
+
+
+def _source(wanted: Appears) -> Hashable:
+    """Return what queries have in common if the rows of one show what the other can return."""
+    query = wanted.query
+    return query.arguments[:2] if query.kind == "call" and _is_lookup(wanted) else query.describe()
+
+
+def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
+    """Add to a pass that the last key was first read after the bound, if it was."""
+    if verdict.result is not Result.PASSED or seconds <= within + tolerance(within):
+        return verdict
+    measured = f"{verdict.measured}; reading every key took {seconds:.1f} s"
+    return replace(verdict, measured=measured, remarks=[SLOW_PASS])
+
+
+def _is_unknown(subject: Subject) -> bool:
+    return subject.operation is not None and subject.operation.outcome is Outcome.UNKNOWN
 
 
 def _pauses(within: float) -> Iterator[float]:

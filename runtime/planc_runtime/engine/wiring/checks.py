@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.controls.controller import Controller
@@ -69,7 +69,7 @@ def build_checks(
         config.errors,
     )
     overlaps = OverlapCheck(oplog, phases)
-    cross_service = partial(_cross_service_checks, run, evidence)
+    cross_service = cache(partial(_cross_service_checks, run, evidence))
     evaluator = ExpectationEvaluator(
         context,
         oplog,
@@ -111,7 +111,9 @@ def _history_checks(run: RunState, monitoring: Monitoring, evidence: Evidence) -
 
 def _cross_service_checks(run: RunState, evidence: Evidence) -> CrossServiceChecks:
     # Imported late, because few scenarios need them.
+    from planc_runtime.engine.calls.read_pace import ReadPace
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
+    from planc_runtime.engine.verdicts.cross_service_notes import CrossServiceNotes
 
     return CrossServiceChecks(
         run.context,
@@ -122,6 +124,8 @@ def _cross_service_checks(run: RunState, evidence: Evidence) -> CrossServiceChec
         evidence.sources,
         evidence.replicas,
         run.simulator,
+        ReadPace(run.context.now, is_on=run.simulator is None),
+        CrossServiceNotes(run.recorder.summary),
     )
 
 

@@ -1,0 +1,77 @@
+"""The pace of the reads by which invariants across services observe a system.
+
+Several checks may each read hundreds of keys at the same time. They share one limit, so that they
+do not overload the application, and they wait for its rate limiter.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import AbstractAsyncContextManager, nullcontext
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+from planc_runtime.engine.calls.source_reader import SourceReader, is_throttled
+from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.plan.actions import Step
+
+T = TypeVar("T")
+Results = dict[str, Any]
+"""The value of one call on each node."""
+
+CONCURRENCY = 4
+"""The number of keys that are read at a time."""
+FEW_KEYS = 50
+"""With more keys than this, those that are right are not read again before the deadline."""
+_FIRST_BACKOFF, _LONGEST_BACKOFF = 0.1, 2.0
+_PATIENCE = 65.0
+"""Seconds for which a limiter may refuse every read. Most count the requests of a minute."""
+
+
+@dataclass(slots=True)
+class ReadPace:
+    now: Callable[[], float]
+    is_on: bool
+    """False on the simulator, where a seed must keep its history and waiting costs nothing."""
+    _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENCY))
+    _nodes: dict[str, ReadPace] = field(default_factory=dict)
+    _waits: bool = field(init=False)
+    """False once a limiter has outlasted the patience."""
+
+    def __post_init__(self) -> None:
+        self._waits = self.is_on
+
+    def of_node(self, node: str) -> ReadPace:
+        """Return the pace of the reads of one node, which must not hold up others if it hangs."""
+        return self._nodes.setdefault(node, ReadPace(self.now, self.is_on)) if node else self
+
+    def slot(self) -> AbstractAsyncContextManager[object]:
+        """Return the permission to read one key."""
+        return self._slots if self.is_on else nullcontext()
+
+    async def for_each(
+        self, keys: Iterator[T], read: Callable[[T], Awaitable[None]], workers: int = CONCURRENCY
+    ) -> None:
+        """Read keys concurrently. Each is drawn only when its read can start."""
+
+        async def work() -> None:
+            while True:
+                async with self.slot():
+                    if (key := next(keys, None)) is None:
+                        return
+                    await read(key)
+
+        await run_concurrently(work() for _ in range(workers))
+
+    async def read(self, reader: SourceReader, *steps: Step) -> tuple[float, list[Results]]:
+        """Make calls in turn until no limiter refuses one. Return their start and their results."""
+        backoff, end = _FIRST_BACKOFF, self.now() + _PATIENCE
+        while True:
+            began = self.now()
+            results = [await reader.read(each) for each in steps]
+            if not (self._waits and any(map(is_throttled, results))):
+                return began, results
+            self._waits = self.now() < end
+            await asyncio.sleep(backoff)
+            backoff = min(2 * backoff, _LONGEST_BACKOFF)
