@@ -1,0 +1,257 @@
+"""Conversion of a recording into a script.
+
+Whatever appears in a response and again in a later request becomes a variable, and typed text
+becomes a unique value. Both are proposals: a slot keeps its other options, and replays decide.
+"""
+
+from __future__ import annotations
+
+import binascii
+import re
+from base64 import b64decode
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+from urllib.parse import parse_qsl, unquote
+
+from planc.scaffold.learning.bodies import CONTENT_TYPES, decoded
+from planc.scaffold.learning.credentials import LOGIN, PASSWORD, SECRET, Credentials
+from planc.scaffold.learning.nouns import ID, field_noun, path_noun
+from planc.scaffold.learning.offers import Page
+from planc.scaffold.learning.origins import EarlierSteps, Use
+from planc.scaffold.learning.repetitions import fold_repetitions
+from planc.scaffold.learning.shapes import shape_of
+from planc.scaffold.learning.steps import (
+    Base64,
+    Credential,
+    Encoding,
+    Fixed,
+    Given,
+    JarCookie,
+    Origin,
+    Pieces,
+    Repeat,
+    Script,
+    Slot,
+    Step,
+    Unique,
+    slots_of,
+)
+from planc.scaffold.recording.exchanges import GRPC, Exchange, SentRequest, header
+from planc.scaffold.request_templates import INTEGER, leaves
+
+_OWN_HEADERS = re.compile(
+    r"accept-.*|sec-.*|content-(length|encoding|type)|host|cookie|user-agent|origin|referer|dnt|te"
+    r"|connection|keep-alive|pragma|cache-control|priority|upgrade.*|if-(none-match|modified-since)"
+    r"|transfer-encoding|expect|trace(parent|state)|baggage|sentry-trace|x-forwarded-.*|proxy-.*"
+    r"|postman-token|purpose"
+)
+"""Headers that a browser or the plan's client adds by itself."""
+_CHOICE = re.compile(
+    r"(?i)(\w*(status|state|type|kind|role|mode|action|method|op|operation_?name|phase|stage|format"
+    r"|priority|visibility|currency|lang(uage)?|locale|zone|submit|commit|next))\]?"
+)
+"""Fields in which a server may store any word, but acts only on those that it knows."""
+_EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations|count)")
+"""Fields in which a large number may keep a worker busy for days."""
+_REPEATED = (307, 308)
+_MAX_STEPS = 2000
+
+
+def script_of(exchanges: Sequence[Exchange], notes: list[str]) -> Script:
+    usable = [e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED]
+    if usable[_MAX_STEPS:]:
+        notes.append(f"only the first {_MAX_STEPS} of {len(usable)} recorded requests are used")
+    binder = _Binder(usable := usable[:_MAX_STEPS])
+    for each in usable:
+        if not binder.add(each):
+            label = f"{each.request.method} {each.request.target.partition('?')[0]}"
+            notes.append(f"{label} is left out, because its body is binary or too large")
+    return binder.finish()
+
+
+class _Binder:
+    def __init__(self, exchanges: Sequence[Exchange]) -> None:
+        self._script, self._earlier = Script(), EarlierSteps()
+        self._set_cookies = {k: v for e in exchanges for k, v in Page(e.answer).cookies.items()}
+        cookies = [value for each in exchanges for _, value in _cookies(each.request)]
+        self._credentials = Credentials([*cookies, *self._set_cookies.values()])
+        self._passwords = [_passwords(each.request) for each in exchanges]
+        self._headers = [pair for each in exchanges for pair in each.request.headers]
+        self._literal_paths: set[tuple[str, ...]] = set()
+        self._has_written = False
+        self._index = 0
+        self._use = Use("", "")
+
+    def add(self, exchange: Exchange) -> bool:
+        request, script = exchange.request, self._script
+        passwords = self._passwords.pop(0)
+        if (body := decoded(request)) is None:
+            return False
+        self._index = index = len(script.steps)
+        path, _, query = request.target.partition("?")
+        segments = self._path(request.method, path)
+        self._use = Use("", "", path_noun(segments), names_record=any(slots_of(segments)))
+        door, answer, name = exchange.door, exchange.answer, exchange.name
+        step = Step(index, door, request.method, segments, [], {}, body[0], None, answer, name)
+        step.body = self._values(body[1], "body")
+        pairs = parse_qsl(query, keep_blank_values=True)
+        step.query = [(k, self._field(k, v, is_typed=not step.is_read)) for k, v in pairs]
+        step.headers = dict(self._header_slots(request, step))
+        script.steps.append(step)
+        self._settle_texts(step)
+        is_reused = any(passwords & each for each in self._passwords)
+        is_login = not step.is_read and bool(LOGIN.search(path))
+        if is_login or (passwords and (is_reused or not self._has_written)):
+            script.account.append(index)
+            script.sign_ups |= {index} if is_reused and not is_login else set()
+        self._has_written |= step.has_number and index not in script.account
+        self._earlier.add(step, is_account=index in script.account)
+        return True
+
+    def finish(self) -> Script:
+        script = self._script
+        fold_repetitions(script)
+        for step in script.steps:
+            for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
+                givers = (each.origin for each in slots_of(step.headers.get(name, ())))
+                script.account += (e.step for e in givers if isinstance(e, Given) and _opens(e, script))
+        script.account = [e for e in sorted(set(script.account)) if e not in script.repeats]
+        for slot in (each for index in script.account for each in script.steps[index].slots):
+            if isinstance(slot.options[0], Unique):
+                slot.options = [Fixed(slot.recorded)]
+        script.credentials = list(self._credentials.found.values())
+        return script
+
+    def _path(self, method: str, path: str) -> list[str | Slot]:
+        if method == GRPC:
+            return [path]
+        found: list[str | Slot] = []
+        parts = path.split("/")[1:]
+        for at, part in enumerate(parts):
+            value, noun, prefix = unquote(part), path_noun(found), tuple(parts[: at + 1])
+            is_key = method == "PUT" and at > 0 and not any(parts[at + 1 :])
+            use = Use(value, "id", noun, is_id=any(map(str.isdigit, value)))
+            options: list[Origin | Repeat] = []
+            # A part that was there before any response had it belongs to the route.
+            if value and prefix not in self._literal_paths:
+                typed = self._earlier.typed(use)
+                options += [Repeat(typed[1])] if typed else []
+                options += self._earlier.given(use, self._script.sign_ups)
+            if is_key and not options and isinstance(found[-1], str):
+                options += [Unique(self._index, shape_of(value) or INTEGER)]
+            if options or self._credentials.is_secret("", value):
+                found.append(Slot(noun, value, [*options, self._as_recorded("", value)]))
+            else:
+                found.append(part)
+                self._literal_paths.add(prefix)
+        return found
+
+    def _values(self, value: Any, name: str) -> Any:
+        match value:
+            case dict():
+                return {key: self._values(each, key) for key, each in value.items()}
+            case list():
+                return [self._values(each, name) for each in value]
+            case str() if name == "query" and "{" in value:
+                return value
+        return self._field(name, value, is_typed=True) if type(value) in (str, int) else value
+
+    def _field(self, name: str, value: str | int, *, is_typed: bool) -> Slot:
+        short, is_id = re.sub(r".*\[(\w+)\]", r"\1", name), bool(ID.fullmatch(name))
+        noun = field_noun(short) or self._use.noun
+        use = replace(self._use, value=str(value), name=name, noun=noun, is_id=is_id)
+        use = replace(use, is_secret=self._credentials.is_secret(name, value))
+        if value == "":
+            return Slot(name, value, [Fixed(value)])
+        is_password = use.is_secret and bool(PASSWORD.search(name))
+        options: list[Origin | Repeat] = []
+        options += [] if is_password else self._earlier.given(use, self._script.sign_ups)
+        if not use.is_secret and (typed := self._earlier.typed(use)):
+            is_reference = is_id or not is_typed or noun == path_noun(typed[0].path)
+            options.insert(0 if is_reference else len(options), Repeat(typed[1]))
+        shape = shape_of(value) if isinstance(value, str) else None
+        options.append(self._as_recorded(name, value))
+        if is_typed and not use.is_secret and shape:
+            is_choice = (_CHOICE.fullmatch(name) and " " not in use.value) or (
+                not isinstance(options[0], Repeat) and self._earlier.was_shown(use)
+            )
+            is_bound = isinstance(options[0], Given) or (isinstance(options[0], Repeat) and is_reference)
+            if not is_choice:
+                options.insert(len(options) - 1 if is_bound else 0, Unique(self._index, shape))
+        elif is_typed and not use.is_secret and use.value.isdigit() and not _EFFORT.fullmatch(name):
+            options.append(Unique(self._index, INTEGER))
+        return Slot(name, value, options)
+
+    def _as_recorded(self, name: str, value: Any) -> Fixed | Credential:
+        is_secret = self._credentials.is_secret(name, value)
+        return self._credentials.credential(name, value) if is_secret else Fixed(value)
+
+    def _settle_texts(self, step: Step) -> None:
+        """Keep the texts that a change leaves as they were. Without a text, vary a number."""
+        earlier = {e for each in self._script.closure(step.needs) for e in self._script.steps[each].slots}
+        for slot in step.body_slots:
+            for each in slot.options:
+                if isinstance(each, Repeat) and each.slot in earlier:
+                    slot.choose(each)
+        if not step.has_number and not step.is_read:
+            numbers = [e for e in step.body_slots if isinstance(e.options[0], Fixed)]
+            numbers.sort(key=lambda each: (each.name != "id", bool(ID.fullmatch(each.name))))
+            varied = ((e, o) for e in numbers for o in e.options if isinstance(o, Unique))
+            if first := next(varied, None):
+                first[0].choose(first[1])
+
+    def _header_slots(self, request: SentRequest, step: Step) -> Iterator[tuple[str, Pieces]]:
+        kind = header(request.headers, "content-type")
+        usual = CONTENT_TYPES.get(step.encoding, "").partition(";")[0]
+        if kind and step.encoding is not Encoding.NONE and kind.partition(";")[0] != usual:
+            yield "content-type", [kind]
+        for name, value in request.headers:
+            if name == "accept":
+                first = value.partition(",")[0].strip()
+                yield from [(name, [first])] if first not in ("*/*", "text/html") else ()
+            elif name == "authorization":
+                yield name, self._authorization(value)
+            elif not _OWN_HEADERS.fullmatch(name) and value:
+                is_single = self._headers.count((name, value)) == 1 and not step.is_read
+                yield name, [self._field(name, value, is_typed=is_single and "key" in name)]
+        # A script may have set a cookie from a token in a response.
+        pieces: Pieces = []
+        for name, value in (e for e in _cookies(request) if e[0] not in self._set_cookies):
+            use = Use(unquote(value), name)
+            if use.is_distinctive and (given := self._earlier.given(use, self._script.sign_ups)):
+                pieces += ["; " * bool(pieces) + f"{name}=", Slot(name, value, [*given])]
+        yield from [("cookie", pieces)] if pieces else ()
+
+    def _authorization(self, value: str) -> Pieces:
+        scheme, space, token = value.rpartition(" ")
+        if scheme.lower() == "basic":
+            with suppress(binascii.Error, UnicodeDecodeError):
+                user, _, password = b64decode(token).decode().partition(":")
+                if password:
+                    secret = self._field("token", password, is_typed=False)
+                    secret.options[-1] = self._credentials.credential("password", password)
+                    return ["Basic ", Base64([f"{user}:", secret])]
+        return [scheme + space, self._field("token", token, is_typed=False)]
+
+
+def _is_key(name: str) -> bool:
+    return bool(SECRET.search(name)) and not re.search("[cx]srf|nonce", name)
+
+
+def _opens(given: Given, script: Script) -> bool:
+    """Return whether a token is that of a session, and not that of one record."""
+    giver = script.steps[given.step]
+    return not isinstance(given.source, JarCookie) and script.subject(giver) is None
+
+
+def _cookies(request: SentRequest) -> list[tuple[str, str]]:
+    lines = (value for name, value in request.headers if name == "cookie")
+    pairs = (each.strip().partition("=") for line in lines for each in line.split(";"))
+    return [(name, value) for name, _, value in pairs]
+
+
+def _passwords(request: SentRequest) -> set[str]:
+    fields = leaves((decoded(request) or (None, None))[1])
+    return {v for at, v in fields if at and isinstance(v, str) and v and PASSWORD.search(str(at[-1]))}

@@ -1,0 +1,205 @@
+"""The places in a response that have a value, and the reading of such a place in a replay."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+from urllib.parse import unquote
+
+from planc.scaffold.learning.nouns import ID, field_noun, path_noun
+from planc.scaffold.learning.steps import (
+    FormField,
+    HeaderPart,
+    JarCookie,
+    JsonField,
+    Source,
+    TextPart,
+)
+from planc.scaffold.recording.exchanges import Answer, header
+from planc.scaffold.request_templates import NUMBER, Place, leaves, part_at
+from planc_runtime.plan.page_values import form_field
+
+_MAX_DISTANCE = 2000
+"""The most characters between a typed text and the id of its record."""
+_MAX_OCCURRENCES = 20
+_CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
+_SUFFIX = re.compile(r"/[a-z_-]+")
+
+
+@dataclass(frozen=True)
+class Offer:
+    source: Source
+    name: str
+    """The field or the header."""
+    nouns: frozenset[str] = frozenset()
+    """What the value may be the id of."""
+    is_text: bool = True
+    depth: int = 0
+    """How far it lies from what the response is about."""
+
+
+@dataclass(frozen=True)
+class Anchor:
+    """A text that was typed in an earlier write."""
+
+    step: int
+    text: str
+    noun: str
+
+
+class Page:
+    """A response, with the parts that are parsed from it."""
+
+    def __init__(self, answer: Answer, noun: str = "") -> None:
+        self.status, self.headers, self.text = answer.status, answer.headers, answer.text or ""
+        self.location = header(answer.headers, "location")
+        self._noun = noun
+
+    @property
+    def is_ok(self) -> bool:
+        return 200 <= self.status < 300
+
+    @cached_property
+    def json(self) -> Any:
+        try:
+            return json.loads(self.text)
+        except (ValueError, RecursionError):
+            return None
+
+    @cached_property
+    def cookies(self) -> dict[str, str]:
+        lines = (value for name, value in self.headers if name == "set-cookie")
+        pairs = (each.partition(";")[0].partition("=") for each in lines)
+        return {name.strip(): value.strip() for name, _, value in pairs}
+
+    @cached_property
+    def _places(self) -> dict[str, list[tuple[Place, Any]]]:
+        found: dict[str, list[tuple[Place, Any]]] = {}
+        for place, value in leaves(self.json):
+            if type(value) in (str, int):
+                found.setdefault(str(value), []).append((place, value))
+        return found
+
+    def read(self, source: Source, numbers: Mapping[int, int]) -> Any:
+        """Return the value at a place, or None."""
+        match source:
+            case JsonField(place):
+                return part_at(self.json, place)
+            case FormField(name):
+                return form_field(self.text, name)
+            case HeaderPart(name, ""):
+                return header(self.headers, name) or None
+            case HeaderPart(name, pattern):
+                return next(iter(re.findall(pattern, header(self.headers, name))), None)
+            case TextPart(pattern, anchor, is_last):
+                number = "" if anchor is None else str(numbers.get(anchor))
+                found = re.findall(pattern.replace(NUMBER, number), self.text)
+                return found[-is_last] if found else None
+        return None
+
+    def offers(self, value: str, name: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
+        """Yield the places that have a value, which a later request sends under a name."""
+        for cookie, text in self.cookies.items():
+            if unquote(text) == unquote(value):
+                yield Offer(JarCookie(cookie), cookie, depth=1)
+        for key, text in self.headers:
+            if text == value and key not in ("set-cookie", "content-length"):
+                yield Offer(HeaderPart(key), key, depth=1)
+        for at in _occurrences(value, self.location):
+            if found := _context(self.location, at, value):
+                noun = path_noun(self.location[:at].split("/")[-3:])
+                nouns = frozenset({noun, self._noun})
+                yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=2)
+        if self.json is not None:
+            yield from self._json_offers(value, anchors)
+        elif self.text:
+            names = [name, *(e for e in _names_near(self.text, value) if e != name)]
+            fields = (e for e in names if e in self.text and form_field(self.text, e) == value)
+            yield from (Offer(FormField(each), each) for each in fields)
+            yield from self._text_offers(value, anchors)
+
+    def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
+        for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
+            keys = [each for each in place if isinstance(each, str)] or ["id"]
+            owners = {field_noun(keys[-1])} - {""} or {self._noun, *map(field_noun, keys[-2:-1])}
+            nouns = frozenset(owners if ID.fullmatch(keys[-1]) else ())
+            rows = [at for at, key in enumerate(place) if isinstance(key, int)]
+            row = json.dumps(part_at(self.json, place[: rows[0] + 1])) if rows else ""
+            # Under load, the position of a new record in a list is not that of the recording.
+            if in_row := [each for each in anchors if each.text in row]:
+                near = self._text_offers(value, in_row, f'"{keys[-1]}"')
+                yield from (Offer(each.source, keys[-1], nouns, depth=9) for each in near)
+            if not in_row or len(part_at(self.json, place[: rows[0]])) == 1:
+                depth = len(place) + 8 * len(rows) + (keys[-1].lower() != "id")
+                yield Offer(JsonField(place), keys[-1], nouns, isinstance(found, str), depth)
+
+    def _text_offers(self, value: str, anchors: Sequence[Anchor], key: str = "") -> Iterator[Offer]:
+        """Yield the patterns that find a value in a link or an attribute, nearest first."""
+        found: list[tuple[int, Offer]] = []
+        for at in _occurrences(value, self.text):
+            if not (context := _context(self.text, at, value)) or key not in context[0]:
+                continue
+            before, pattern = context
+            name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
+            if len(value) >= 16 and not name:
+                found.append((_MAX_DISTANCE, Offer(TextPart(pattern), name, depth=8)))
+            for anchor in anchors:
+                for distance, source in self._anchored(at, before, pattern, anchor):
+                    nouns = frozenset({noun, anchor.noun})
+                    found.append((distance, Offer(source, name, nouns, depth=9)))
+        yield from (offer for _, offer in sorted(found, key=lambda each: each[0])[:2])
+
+    def _anchored(
+        self, at: int, before: str, pattern: str, anchor: Anchor
+    ) -> Iterator[tuple[int, TextPart]]:
+        starts = [each.start() for each in re.finditer(re.escape(anchor.text), self.text)]
+        start = min(starts, key=lambda each: abs(each - at), default=None)
+        if start is None or (distance := abs(start - at)) > _MAX_DISTANCE:
+            return
+        limit = 100 * (distance // 70 + 2)
+        # A message above the list may repeat the text, and is followed by another record's link.
+        is_last = start != starts[0]
+        if start < at:
+            whole = f"(?s){NUMBER}.{{0,{limit}}}?{pattern}"
+        else:
+            whole = f"(?s){pattern}(?:(?!{_escaped(before)}).){{0,{limit}}}?{NUMBER}"
+        yield distance, TextPart(whole, anchor.step, is_last)
+
+
+def _occurrences(value: str, text: str) -> list[int]:
+    if value not in text:
+        return []
+    found = re.finditer(rf"(?<![\w.-]){re.escape(value)}(?![\w-])", text)
+    return [each.start() for each in found][: 10 * _MAX_OCCURRENCES]
+
+
+def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
+    """Return what precedes a value, and the pattern that finds its like."""
+    window = text[max(0, at - 40) : at]
+    if before := _CONTEXT.search(window):
+        lead = before[0]
+    elif window.endswith("/"):
+        lead = "^/" if at == 1 else ""
+    else:
+        return None
+    group = r"(\d+)" if value.isdigit() else r"""([^\s/?#&"'<>]+)"""
+    after = _SUFFIX.match(text, at + len(value))
+    if lead in ("", "^/"):
+        return "/", (lead or "^(?:.*//)?[^/]*/") + group
+    return lead, _escaped(lead) + group + (after[0] if after else "")
+
+
+def _escaped(text: str) -> str:
+    return re.sub(r"([()])", r"\\\1", text)
+
+
+def _names_near(text: str, value: str) -> list[str]:
+    """Return the names of the tags that have a long value, such as that of a `meta` for a header."""
+    if len(value) < 16 or (at := text.find(value)) < 0:
+        return []
+    tag = text[text.rfind("<", 0, at) : text.find(">", at)]
+    return re.findall(r"""\bname=["']?([^\s"'>]+)""", tag)[:1]

@@ -1,0 +1,132 @@
+"""Search for the origins of one value of a request, among all that came before it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from planc.scaffold.learning.nouns import ID, field_noun, path_noun
+from planc.scaffold.learning.offers import Anchor, Offer, Page
+from planc.scaffold.learning.steps import (
+    Fixed,
+    FormField,
+    Given,
+    JarCookie,
+    JsonField,
+    Slot,
+    Step,
+    TextPart,
+    Unique,
+    slots_of,
+)
+
+_LOOKBACK = 200
+"""The number of earlier responses in which a value is sought."""
+_MAX_ORIGINS, _MAX_ANCHORS = 3, 12
+_WORDS = re.compile(r"[A-Za-z]+([ _-][A-Za-z]+)*|[\d.:TZ+ -]+")
+"""A name or a date, which may be the same in two places by accident."""
+
+
+@dataclass(frozen=True)
+class Use:
+    """A value, and what the request uses it for."""
+
+    value: str
+    name: str
+    noun: str = ""
+    """What the value would be the id of."""
+    is_id: bool = False
+    """Whether its place in the request is that of an id."""
+    names_record: bool = False
+    """Whether the path of the request has an id."""
+    is_secret: bool = False
+
+    @property
+    def is_distinctive(self) -> bool:
+        return self.is_secret or (len(self.value) >= 8 and not _WORDS.fullmatch(self.value))
+
+
+class EarlierSteps:
+    def __init__(self) -> None:
+        self._steps: list[tuple[Step, Page]] = []
+        self._anchors: list[Anchor] = []
+        self._typed: dict[str, list[tuple[Step, Slot]]] = {}
+
+    def add(self, step: Step, *, is_account: bool) -> None:
+        noun = path_noun(step.path)
+        self._steps.append((step, Page(step.answer, noun)))
+        for slot in step.slots:
+            if isinstance(slot.options[0], Unique) and isinstance(slot.recorded, str):
+                self._typed.setdefault(slot.recorded, []).append((step, slot))
+                if not is_account and len(slot.recorded) > 2:
+                    self._anchors.append(Anchor(step.index, slot.recorded, noun))
+
+    def typed(self, use: Use) -> tuple[Step, Slot] | None:
+        """Return where the same text was typed last, if possible for the same kind of record."""
+        found = self._typed.get(use.value, [])
+        return max(reversed(found), key=lambda e: path_noun(e[0].path) == use.noun, default=None)
+
+    def was_shown(self, use: Use) -> bool:
+        """Return whether a page offered the value as a choice."""
+        choice = re.compile(rf"""value=["']{re.escape(use.value)}["']""")
+        pages = (page for _, page in self._steps[-5:] if page.json is None)
+        return any(choice.search(each.text) for each in pages)
+
+    def given(self, use: Use, sign_ups: set[int]) -> list[Given]:
+        """Return the responses that the value may come from, with the likeliest first."""
+        ranked = [
+            (_rank(step, offer, use, is_sign_up=step.index in sign_ups), step, offer)
+            for step, page in self._steps[-_LOOKBACK:]
+            for offer in self._offers(step, page, use)
+        ]
+        ranked.sort(key=lambda each: each[0])
+        found = (Given(step.index, offer.source, offer.is_text) for _, step, offer in ranked)
+        return list(dict.fromkeys(found))[:_MAX_ORIGINS] or self._unseen(use)
+
+    def _unseen(self, use: Use) -> list[Given]:
+        """Return the usual places for the id of a record whose creation has no recorded body."""
+        for step, _ in reversed(self._steps) if use.is_id else ():
+            is_creation = step.has_number and path_noun(step.path) == use.noun
+            if is_creation and step.answer.text is None and not isinstance(step.path[-1], Slot):
+                places = [("id",), ("data", "id"), (use.noun, "id")]
+                return [Given(step.index, JsonField(each), is_text=False) for each in places]
+        return []
+
+    def _offers(self, step: Step, page: Page, use: Use) -> Iterator[Offer]:
+        anchors = [each for each in self._anchors if each.step <= step.index][-_MAX_ANCHORS:]
+        # A response that repeats an id of its own request does not supply it.
+        sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
+        nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
+        for offer in page.offers(use.value, use.name, anchors):
+            is_field = isinstance(offer.source, FormField) and offer.name == use.name
+            if is_field and not use.is_id:
+                yield offer
+            elif use.is_distinctive:
+                if not sent or isinstance(offer.source, JarCookie):
+                    yield offer
+            elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):
+                is_read = step.is_read and not isinstance(offer.source, TextPart)
+                if use.noun in left or not is_read:
+                    yield replace(offer, nouns=left)
+            elif is_field or (offer.name == use.name and use.names_record and _is_version(step, use)):
+                yield offer
+
+
+def _is_bound(slot: Slot) -> bool:
+    return not isinstance(slot.options[0], Fixed | Unique)
+
+
+def _is_version(step: Step, use: Use) -> bool:
+    """Return whether a change may repeat a number from its record, such as a revision."""
+    is_about_one = not step.is_read or any(slots_of(step.path))
+    return is_about_one and use.value[:1].isdigit() and not ID.fullmatch(use.name)
+
+
+def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[object, ...]:
+    if isinstance(offer.source, FormField) and not use.is_id:
+        return 0, offer.name != use.name, -step.index
+    if isinstance(offer.source, JarCookie):
+        return 1, False, -step.index
+    is_other = not use.is_distinctive and use.noun not in offer.nouns
+    return 2 + is_other, is_sign_up, offer.depth > 7, step.is_read, offer.depth > 3, -step.index, offer.depth

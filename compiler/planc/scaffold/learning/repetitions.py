@@ -1,0 +1,70 @@
+"""Folding of the steps that a recording has several times, such as three new notes or two logins."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from planc.scaffold.learning.steps import (
+    Given,
+    Origin,
+    Repeat,
+    Script,
+    Slot,
+    Step,
+    TextPart,
+    Unique,
+    anchor_of,
+)
+from planc.scaffold.request_templates import leaves
+
+
+def fold_repetitions(script: Script) -> None:
+    """Mark each repeated step, and let later steps use its first occurrence instead."""
+    firsts: dict[object, Step] = {}
+    same: dict[int, int] = {}
+    twins: dict[Slot, Slot] = {}
+    for step in script.steps:
+        needed = script.closure(step.needs, without=script.account)
+        writes = [same.get(e, e) for e in needed if not script.steps[e].is_read]
+        # A transfer needs two accounts.
+        if len(set(writes)) == len(writes):
+            for slot in step.slots:
+                slot.options = [_folded(each, same, twins) for each in slot.options]
+        first = firsts.setdefault(_signature(step, is_account=step.index in script.account), step)
+        if first is not step:
+            script.repeats.add(step.index)
+        # A page that is read again may show what was written in between.
+        if first is not step and not step.is_read:
+            same[step.index] = first.index
+            twins |= zip(step.slots, first.slots, strict=True)
+    script.sign_ups -= script.repeats
+
+
+def _folded(
+    option: Origin | Repeat, same: dict[int, int], twins: dict[Slot, Slot]
+) -> Origin | Repeat:
+    if isinstance(option, Repeat):
+        twin = twins.get(option.slot, option.slot)
+        return Repeat(twin) if isinstance(twin.origin, Unique) else option
+    if not isinstance(option, Given):
+        return option
+    if isinstance(option.source, TextPart) and (anchor := anchor_of(option)) is not None:
+        option = replace(option, source=replace(option.source, anchor=same.get(anchor, anchor)))
+    return replace(option, step=same.get(option.step, option.step))
+
+
+def _signature(step: Step, *, is_account: bool) -> object:
+    """Return what two requests for the same operation have in common."""
+
+    def mask(value: object) -> object:
+        if not isinstance(value, Slot):
+            return value if isinstance(value, str) else None
+        origin = value.origin
+        if isinstance(origin, Given):
+            return None
+        is_word = len(value.options) == 1 and not str(value.recorded)[:1].isdigit()
+        return value.recorded if is_account or (is_word and value.recorded != "") else None
+
+    body = tuple((place, mask(each)) for place, each in leaves(step.body))
+    query = tuple((name, mask(each)) for name, each in step.query)
+    return step.door, step.label, query, body, tuple(step.headers), len(step.slots)

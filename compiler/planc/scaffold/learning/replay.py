@@ -1,0 +1,191 @@
+"""Replay of the steps of a script, as the client of a plan would send them."""
+
+from __future__ import annotations
+
+import random
+from base64 import b64encode
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import quote, unquote, urlsplit
+
+from planc.scaffold.learning.bodies import CONTENT_TYPES, encoded
+from planc.scaffold.learning.credentials import LOGIN, MADE_UP
+from planc.scaffold.learning.offers import Page
+from planc.scaffold.learning.steps import (
+    Base64,
+    Credential,
+    Fixed,
+    Given,
+    JarCookie,
+    Script,
+    Slot,
+    Step,
+    Unique,
+)
+from planc.scaffold.recording.exchanges import GRPC, Answer, Door, SentRequest
+from planc.scaffold.request_templates import DIGITS, DIGITS_BASE, INTEGER, NUMBER
+
+Send = Callable[[Door, SentRequest], Answer]
+_NUMBERS = range(7_000_000, 9_000_000)
+"""They are as long as those of a run, and far from ids, dates and ports."""
+SUCCESS_FLAGS = ("ok", "success")
+
+
+class MissingValueError(Exception):
+    """An earlier response of the replay lacks a value that a step needs."""
+
+    def __init__(self, slot: Slot) -> None:
+        self.slot = slot
+
+
+@dataclass
+class Visit:
+    """The state of one client."""
+
+    cookies: dict[str, str] = field(default_factory=dict)
+    pages: dict[int, Page] = field(default_factory=dict)
+    """The response to each step."""
+    numbers: dict[int, int] = field(default_factory=dict)
+
+    def copy(self) -> Visit:
+        return Visit(dict(self.cookies), dict(self.pages), dict(self.numbers))
+
+
+@dataclass(frozen=True)
+class Refusal:
+    step: Step
+    page: Page | None
+    """None if the step was not sent, because `missing` has no value."""
+    missing: Slot | None = None
+
+    def __str__(self) -> str:
+        if self.page is None:
+            return f"no response had its `{self.missing.name if self.missing else ''}`"
+        if not self.page.status:
+            return "it got no response"
+        place = urlsplit(self.page.location).path
+        recorded = f" instead of {self.step.answer.status}" * (self.page.status != self.step.answer.status)
+        return f"it got {self.page.status}{recorded}" + f", to {place}" * bool(place)
+
+
+class Replayer:
+    def __init__(self, script: Script, send: Send, session: Visit | None = None) -> None:
+        self.script, self._send = script, send
+        self.session = session or Visit()
+        self.used: list[int] = []
+        """The numbers of all requests so far."""
+        self.values: dict[Slot, set[str]] = {}
+        """What each slot has sent."""
+        # Without an order, a list that is sorted by its texts cannot pass for one by age.
+        self._random = random.Random(id(self) if session else 0)
+
+    def number(self) -> int:
+        while (number := self._random.choice(_NUMBERS)) in self.used:
+            pass
+        self.used.append(number)
+        return number
+
+    def run(self, visit: Visit, indexes: Iterable[int]) -> Refusal | None:
+        """Send steps in order, up to the first that does not get its recorded kind of response."""
+        for step in (self.script.steps[each] for each in indexes):
+            try:
+                page = self.send(visit, step)
+            except MissingValueError as error:
+                return Refusal(step, None, error.slot)
+            if not is_accepted(step, page):
+                return Refusal(step, page)
+        return None
+
+    def read(self, visit: Visit, step: Step, query: str = "") -> Page:
+        """Send a read without changing the visit. `query` replaces the fields that it has."""
+        try:
+            return self.send(visit.copy(), step, query)
+        except MissingValueError:
+            return Page(Answer(0))
+
+    def send(self, visit: Visit, step: Step, query: str = "") -> Page:
+        if not step.is_read:
+            visit.numbers[step.index] = self.number()
+        target = "/" * (step.method != GRPC) + "/".join(
+            each if isinstance(each, str) else quote(str(self._value(visit, each)), safe="/%")
+            for each in step.path
+        )
+        replaced = {each.partition("=")[0] for each in query.split("&")}
+        fields = [
+            f"{quote(name, safe='[]')}={quote(str(self._value(visit, slot)), safe='/')}"
+            for name, slot in step.query
+            if name not in replaced
+        ]
+        target += "?" * bool(fields or query) + "&".join(filter(None, [*fields, query]))
+        headers = {"host": step.door.host}
+        headers |= {"content-type": CONTENT_TYPES[step.encoding]} if step.encoding in CONTENT_TYPES else {}
+        headers |= {name: self._text(visit, each) for name, each in step.headers.items()}
+        cookies = [headers.get("cookie", ""), *(f"{k}={v}" for k, v in visit.cookies.items())]
+        headers |= {"cookie": "; ".join(filter(None, cookies))} if any(cookies) else {}
+        body = encoded(step.encoding, self._filled(visit, step.body))
+        page = Page(self._send(step.door, SentRequest(step.method, target, (*headers.items(),), body)))
+        visit.pages[step.index] = page
+        visit.cookies = {k: v for k, v in (visit.cookies | page.cookies).items() if v.strip('"')}
+        return page
+
+    def _filled(self, visit: Visit, body: Any) -> Any:
+        match body:
+            case dict():
+                return {name: self._filled(visit, each) for name, each in body.items()}
+            case list():
+                return [self._filled(visit, each) for each in body]
+            case Slot():
+                value = self._value(visit, body)
+                is_integer = type(body.recorded) is int and str(value).lstrip("-").isdigit()
+                return int(value) if is_integer else str(value)
+        return body
+
+    def _text(self, visit: Visit, pieces: Iterable[str | Slot | Base64]) -> str:
+        return "".join(
+            b64encode(self._text(visit, each.pieces).encode()).decode()
+            if isinstance(each, Base64)
+            else str(self._value(visit, each) if isinstance(each, Slot) else each)
+            for each in pieces
+        )
+
+    def _value(self, visit: Visit, slot: Slot) -> Any:
+        value: Any = None
+        match origin := slot.origin:
+            case Fixed():
+                value = origin.value
+            case Credential():
+                value = MADE_UP if origin.is_made_up else origin.recorded
+            case Unique() if origin.step in visit.numbers:
+                value = numbered(origin.shape, visit.numbers[origin.step])
+            case Given(_, JarCookie(name)) if name in visit.cookies:
+                value = unquote(visit.cookies[name])
+            case Given() if origin.step in visit.pages:
+                value = visit.pages[origin.step].read(origin.source, visit.numbers)
+        if type(value) not in (str, int):
+            raise MissingValueError(slot)
+        self.values.setdefault(slot, set()).add(str(value))
+        return value
+
+
+def numbered(shape: str, number: int) -> str:
+    text = shape.replace(DIGITS, str(DIGITS_BASE + number))
+    return text.replace(NUMBER, str(number)).replace(INTEGER, str(number))
+
+
+def is_accepted(step: Step, page: Page) -> bool:
+    """Return whether a response says what the recorded one said."""
+    recorded = Page(step.answer)
+    if recorded.is_ok or recorded.status == 304:
+        return page.is_ok and _complaints(page) <= _complaints(recorded)
+    places = [urlsplit(each.location).path for each in (recorded, page)]
+    # A form that is refused leads to the login, or back to itself.
+    is_back = [bool(LOGIN.search(each)) or each == step.route for each in places]
+    return page.status // 100 == 3 and (is_back[0] or not is_back[1])
+
+
+def _complaints(page: Page) -> set[str]:
+    """Return the fields by which a successful status comes with a failure, as in GraphQL."""
+    body = page.json if isinstance(page.json, dict) else {}
+    failed = {name for name in SUCCESS_FLAGS if body.get(name) is False}
+    return failed | {name for name in ("error", "errors") if body.get(name)}
