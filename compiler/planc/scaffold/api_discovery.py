@@ -13,7 +13,7 @@ from urllib.parse import SplitResult
 from planc.analysis.schema_file_loader import load_document
 from planc.scaffold.openapi_requests import read_api, server_urls
 from planc.scaffold.request_templates import Request
-from planc.scaffold.stack_facts import Entry
+from planc.scaffold.survey.entries import Entry
 from planc_vocabulary.compose.ports import (
     WELL_KNOWN_NAMES,
     declared_ports,

@@ -108,10 +108,12 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
     operation = child(item, method)
     inherited = {**document.contents, **operation.schema}
     responses = operation.schema.get("responses") or {}
+    name = operation_name(str(operation.schema.get("operationId") or ""), method, path)
     request = Request(
-        operation_name(str(operation.schema.get("operationId") or ""), method, path),
+        name,
         method.upper(),
         path,
+        own_name="" if name == operation_name("", method, path) else name,
         guesses_key="{" in path,
         documents_absence="404" in responses,
         streams="101" in responses
@@ -141,10 +143,11 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
                 (query if place == "query" else form).extend(_pairs(name, value, described))
     parts = re.split(r"\{([^}]*)\}", path)
     parts[::2] = (quote(each, safe="/%:@!$&'()*+,;=?") for each in parts[::2])
-    parts[1::2] = (values.get(name, "1") for name in parts[1::2])
+    request.parameters = {name: values.get(name, "1") for name in parts[1::2]}
+    parts[1::2] = request.parameters.values()
     parts[-1] += f"?{urlencode(query)}" if query else ""
     request.path = "".join(parts)
-    request.route = "".join([*parts[:-2], KEY, parts[-1]]) if parts[1:] else ""
+    request.route = KEY.join(parts[::2]) if parts[1:] else ""
     if form:
         request.text, request.headers["Content-Type"] = urlencode(form), FORM
     _add_body(document, request, dereferenced(child(operation, "requestBody")))

@@ -1,7 +1,7 @@
 """Requests whose values differ each time that they are sent.
 
 A template is text or JSON with marks from Unicode's private use area. The survey replaces them with
-values, and the printer with expressions, so that the plan sends what the survey has tried.
+values, and the printer with expressions.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 NUMBER, DIGITS, INTEGER, KEY = "\ue000", "\ue001", "\ue002", "\ue003"
@@ -26,6 +26,10 @@ DISRUPTIVE = re.compile(
     r"|(?<![a-z])(quit|exit|kill|reset|faults?\b|flush|clear|drop|purge|truncate|panic)"
 )
 """Paths that a load must not request."""
+HEALTH = re.compile(
+    r"(?i)(?<![a-z])(health(z|y|[_-]?check(er)?)?|live(z|ness)?|alive|readyz?|readiness|ping|up"
+    r"|heartbeat|version|metrics|status|info|docs|redoc)/?$|[/.](health|actuator)[/.]"
+)
 
 _UUID = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-)[0-9a-f]{12}", re.IGNORECASE)
 _REFERENCE = re.compile(r".+(_id|_ID|Id|ID)s?")
@@ -55,7 +59,15 @@ class Request:
     streams: bool = False
     is_secured: bool = False
     route: str = ""
-    """The path with `KEY` in place of its last parameter, if it has one."""
+    """The path with `KEY` in place of each parameter, if it has any."""
+    parameters: dict[str, str] = field(default_factory=dict)
+    """The example value of each of them, by its name, if a description has them."""
+    chosen_key: str = ""
+    """The template of the last one, if the request creates a record under that id."""
+    page: str = ""
+    """The path of the page whose form it submits."""
+    own_name: str = ""
+    """`name`, if the application has chosen it."""
     bodies: list[Any] = field(default_factory=list)
     """Templates for the JSON body, starting with the one that is most likely to be accepted."""
 
@@ -133,6 +145,12 @@ def filled(template: Any, number: int, key: object = "") -> Any:
     return template
 
 
+def numbered(request: Request, number: int) -> Request:
+    """Return a request with a number in place of its marks. `KEY` stays."""
+    path, text, body = filled([request.path, request.text, request.json], number, KEY)
+    return replace(request, path=path, text=text, json=body)
+
+
 def varied_bodies(example: Any, accepts: Callable[[Any], bool] = lambda _: True) -> list[Any]:
     """Return templates in which fewer or more values vary, and last the example itself.
 
@@ -158,7 +176,7 @@ def varied_bodies(example: Any, accepts: Callable[[Any], bool] = lambda _: True)
             name = next((each for each in reversed(place) if isinstance(each, str)), "")
             is_effort = type(value) is int and _EFFORT.fullmatch(name)
             if chooses(name, value) and not is_effort and (mark := varied(value)):
-                changed = _replaced(template, place, mark)
+                changed = replaced(template, place, mark)
                 if all(accepts(filled(changed, number)) for number in (1, FIRST_NUMBER)):
                     template = changed
         found += [template] if template not in found else []
@@ -177,7 +195,7 @@ def varied(value: Any) -> str | None:
     return None if value[:1].isdigit() else f"{local}{NUMBER}{at}{domain}"
 
 
-def _replaced(value: Any, place: Place, new: Any) -> Any:
+def replaced(value: Any, place: Place, new: Any) -> Any:
     whole = [copy.deepcopy(value)]
     *outer, last = (0, *place)
     container: Any = whole

@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import parse_qsl, urlencode
 
-from planc.scaffold.request_templates import FIRST_NUMBER, FORM, KEY, Place, Request, filled, leaves
-from planc.scaffold.stack_facts import NEEDS_LOGIN, Login
+from planc.scaffold.request_templates import (
+    FIRST_NUMBER,
+    FORM,
+    KEY,
+    Request,
+    filled,
+    leaves,
+    numbered,
+)
 from planc.scaffold.survey.body_guesses import PASSWORD
 from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
+from planc.scaffold.survey.entries import NEEDS_LOGIN, Login
 from planc.scaffold.survey.http_sender import HttpSender, Response
 from planc.scaffold.survey.path_search import LOG_IN, NO_ROUTE, SIGN_UP, Candidate
+from planc.scaffold.survey.record_keys import Scope, Sent, keys_of
 
 _USER, _EMAIL = "planctester", "planctester@example.com"
 _USUAL_BODIES = (
@@ -27,7 +35,24 @@ _ACCOUNT = re.compile(
 )
 _TOKEN = re.compile(r"(?i)(access|auth|id|jwt|session)?_?token|access|jwt|key")
 _SCHEMES = ("Bearer ", "Token ", "")
-_MAX_PROBES, _LOGINS, _LOGIN_SECONDS = 30, 25, 4.0
+_MAX_PROBES = 30
+
+
+@dataclass(frozen=True)
+class Account:
+    sign_up: Sent
+    login: Sent
+    headers: dict[str, str]
+    """Those of its session."""
+
+    @property
+    def scope(self) -> Scope:
+        """The user's id, if a response has it."""
+        for sent in (self.login, self.sign_up):
+            for key in keys_of(sent.request, sent.response):
+                if key.place[-1:] in (("id",), ("_id",), ("user_id",), ("userId",)):
+                    return {"user": key.of(sent)}
+        return {}
 
 
 def changes_account(request: Request) -> bool:
@@ -46,8 +71,8 @@ class AccountLogin:
         firsts = [e.forms[0] for e in usable if not changes_account(e.forms[0])]
         self._probes = sorted((e for e in firsts if not e.is_removal), key=lambda e: not e.is_read)
 
-    def open_session(self) -> tuple[Login, dict[str, str]] | None:
-        """Return a login that unlocks an operation, and the headers of its session."""
+    def open_session(self) -> Account | None:
+        """Return a new account whose login unlocks an operation."""
         for candidate in self._sign_ups if self._logins else ():
             if (sign_up := self._accepted(candidate)) and (found := self._log_in(sign_up)):
                 return found
@@ -62,27 +87,26 @@ class AccountLogin:
                 if self._sender.send(tried).status not in (0, 415, 422, *NO_ROUTE):
                     request = _with_account(form, "USER", "EMAIL", "PASSWORD")
                     # RFC 6749 names the field of a login by form.
-                    return Login(None, request, ("token" if request.json else "access_token",))
+                    return Login(request, ("token" if request.json else "access_token",))
         return None
 
-    def _log_in(self, sign_up: Request) -> tuple[Login, dict[str, str]] | None:
+    def _log_in(self, sign_up: Sent) -> Account | None:
         for candidate in self._logins:
             # A field `username` often takes the email address.
             for user in (_USER, _EMAIL):
-                request = self._accepted(candidate, user)
-                if request and (response := self._repeated(request)):
-                    for place, scheme, headers in _sessions(response):
+                if login := self._accepted(candidate, user):
+                    for headers in _sessions(login.response):
                         if self._unlocks(replace(self._sender, headers=headers)):
-                            return Login(sign_up, request, place, scheme, response.seconds), headers
+                            return Account(sign_up, login, headers)
         return None
 
-    def _accepted(self, candidate: Candidate, user: str = _USER) -> Request | None:
+    def _accepted(self, candidate: Candidate, user: str = _USER) -> Sent | None:
         for form in _forms(candidate):
             for _ in range(MAX_REPAIRS):
                 request = _with_account(form, user, _EMAIL, PASSWORD)
                 response = self._sender.send(request)
                 if 200 <= response.status < 400:
-                    return request
+                    return Sent(request, response)
                 if response.status in NO_ROUTE and not candidate.is_documented:
                     break
                 if (better := repaired(request, response)) is None:
@@ -90,21 +114,12 @@ class AccountLogin:
                 form = better
         return None
 
-    def _repeated(self, request: Request) -> Response | None:
-        """Return the last of many logins. A plan logs in often, so a rate limit would fail it."""
-        deadline = time.monotonic() + _LOGIN_SECONDS
-        for _ in range(_LOGINS):
-            if not 200 <= (response := self._sender.send(request)).status < 400:
-                return None
-            if time.monotonic() > deadline:
-                break
-        return response
-
     def _unlocks(self, sender: HttpSender) -> bool:
+        probes = [numbered(each, FIRST_NUMBER - 1) for each in self._probes[:_MAX_PROBES]]
         return any(
-            self._sender.send(each, FIRST_NUMBER - 1).status in NEEDS_LOGIN
-            and sender.send(each, FIRST_NUMBER - 1).status not in (0, *NEEDS_LOGIN)
-            for each in self._probes[:_MAX_PROBES]
+            self._sender.send(each).status in NEEDS_LOGIN
+            and sender.send(each).status not in (0, *NEEDS_LOGIN)
+            for each in probes
         )
 
 
@@ -133,11 +148,11 @@ def _with_account(request: Request, user: str, email: str, password: str) -> Req
     return replace(request, json=[replaced("", each) for each in request.json], text=text)
 
 
-def _sessions(response: Response) -> Iterator[tuple[Place | None, str, dict[str, str]]]:
-    """Yield the place of a token, its scheme and its headers, for each way to use a response."""
+def _sessions(response: Response) -> Iterator[dict[str, str]]:
+    """Yield the headers for each way to use the response to a login."""
     for place, value in leaves(response.json):
         is_text = isinstance(value, str) and value.isascii() and value.isprintable()
         if is_text and place and _TOKEN.fullmatch(str(place[-1])):
-            yield from ((place, each, {"Authorization": each + value}) for each in _SCHEMES)
+            yield from ({"Authorization": each + value} for each in _SCHEMES)
     if response.cookies:
-        yield None, "", {"Cookie": "; ".join(response.cookies)}
+        yield {"Cookie": "; ".join(response.cookies)}

@@ -11,13 +11,15 @@ import re
 import time
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
 import grpc
 from google.protobuf.descriptor import FieldDescriptor
 
 from planc.scaffold.openapi_requests import operation_name
-from planc.scaffold.request_templates import KEY, Request, filled, varied_bodies
+from planc.scaffold.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
+from planc.scaffold.request_templates import KEY, Request, varied_bodies
 from planc.scaffold.survey.body_guesses import example_for
 from planc.scaffold.survey.http_sender import TIMEOUT, Response
 from planc.scaffold.survey.path_search import Candidate
@@ -34,34 +36,38 @@ _REFLECTION_TIMEOUT = 3.0
 
 
 class GrpcSender:
-    def __init__(self, address: str, port: int, deadline: float) -> None:
-        self._channel = grpc.insecure_channel(f"{address}:{port}", [("grpc.enable_http_proxy", 0)])
+    def __init__(self, address: str, door: Door, deadline: float) -> None:
+        options = [("grpc.enable_http_proxy", 0)]
+        self._channel = grpc.insecure_channel(f"{address}:{door.port}", options)
+        self._door = door
         self._deadline = deadline
-        self._methods: dict[str, Method] = {}
 
     def close(self) -> None:
         self._channel.close()
 
+    @cached_property
+    def _methods(self) -> dict[str, Method]:
+        try:
+            methods = asyncio.run(reflected_methods(self._reflect))
+        except (schema.SchemaError, grpc.RpcError):
+            return {}
+        return {e.path[1:].replace("/", "."): e for e in methods if not e.path.startswith("/grpc.")}
+
     def candidates(self) -> Iterator[Candidate]:
         """Yield the server's methods. There are none if it offers no reflection."""
-        try:
-            methods = asyncio.run(reflected_methods(self._exchange))
-        except (schema.SchemaError, grpc.RpcError):
-            return
-        for method in (each for each in methods if not each.path.startswith("/grpc.")):
-            path = method.path[1:].replace("/", ".")
-            self._methods[path] = method
+        for path, method in self._methods.items():
             name = path.rpartition(".")[2]
             example = _example(method.request, 0)
             keys = [each for each in example if _KEY_FIELD.fullmatch(each)][:1]
             keyed = dict.fromkeys(keys if _NAMES_EXISTING.match(name) else (), KEY)
             streams = method.client_streaming or method.server_streaming
-            plain = Request(operation_name(name, "call", ""), "GRPC", path, streams=streams)
+            own = operation_name(name, "call", "")
+            plain = Request(own, GRPC, path, streams=streams, own_name=own)
             # A read with filters or a page token that planc has made up would find nothing.
             bodies = [{}] if plain.is_read else varied_bodies(example)
             yield Candidate([replace(plain, json=[each | keyed]) for each in bodies])
 
-    async def _exchange(self, path: str, message: bytes) -> bytes | None:
+    async def _reflect(self, path: str, message: bytes) -> bytes | None:
         try:
             return next(
                 self._channel.stream_stream(path)(iter([message]), _REFLECTION_TIMEOUT), None
@@ -71,18 +77,26 @@ class GrpcSender:
                 return None
             raise
 
-    def send(self, request: Request, number: int = 0, key: object = "") -> Response:
-        method, began = self._methods[request.path], time.monotonic()
+    def send(self, request: Request) -> Response:
+        sent = SentRequest(GRPC, request.path, body=json.dumps(request.json[0]).encode())
+        answer = self.exchange(sent)
+        exchanges = (Exchange(self._door, sent, answer, request.own_name),)
+        return Response(answer.status, answer.text or "", exchanges=exchanges)
+
+    def exchange(self, request: SentRequest) -> Answer:
+        """Call a method. The answer has the HTTP status of the same meaning."""
+        if (method := self._methods.get(request.target)) is None:
+            return Answer(501)
         try:
-            data = messages.encode(method.request, filled(request.json[0], number, key))
-            seconds = min(TIMEOUT, self._deadline - began)
+            data = messages.encode(method.request, json.loads(request.body or "{}"))
+            seconds = min(TIMEOUT, self._deadline - time.monotonic())
             reply = self._channel.unary_unary(method.path)(data, seconds)
             text = json.dumps(messages.decode(method.response, reply), default=str)
         except grpc.RpcError as error:
-            return Response(_STATUSES.get(error.code().name, 500))
-        except (messages.BadValue, schema.SchemaError):
-            return Response(400)
-        return Response(200, text, seconds=time.monotonic() - began)
+            return Answer(_STATUSES.get(error.code().name, 500))
+        except (messages.BadValue, schema.SchemaError, ValueError):
+            return Answer(400)
+        return Answer(200, text=text)
 
 
 def _example(message: schema.Descriptor, depth: int) -> dict[str, Any]:

@@ -1,553 +1,229 @@
-"""Trials that select the operations of an entry point which a plan can rely on.
-
-A check that fails on a healthy stack is a false alarm, so an operation is kept only if it succeeds
-many times over, with the values that the plan will send.
-"""
+"""Trials that find out in which form a write succeeds, and by which id its record is known."""
 
 from __future__ import annotations
 
 import itertools
-import re
 import time
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
-from typing import Any
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 
-from planc.scaffold.request_templates import (
-    DIGITS,
-    FIRST_NUMBER,
-    KEY,
-    NUMBER,
-    Place,
-    Request,
-    filled,
-    is_unique,
-    leaves,
-    part_at,
-)
-from planc.scaffold.stack_facts import HEALTH, MAX_READS, MAX_WRITES, NEEDS_LOGIN, Entry, Operation
-from planc.scaffold.survey.background_work import find_completion, is_pending
+from planc.scaffold.request_templates import FIRST_NUMBER, KEY, NUMBER, Request, numbered
 from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
+from planc.scaffold.survey.entries import NEEDS_LOGIN
 from planc.scaffold.survey.http_sender import Response, Sender
-from planc.scaffold.survey.node_networks import NodeNetworks
 from planc.scaffold.survey.path_search import NO_ROUTE, Candidate, usual_steps
-from planc.scaffold.survey.record_changes import ChangeTrials, keeping_key, names_record
-from planc.scaffold.survey.record_lists import (
-    larger_pages,
-    listing_in,
-    measure_pages,
-    row_count,
-    spans,
+from planc.scaffold.survey.record_keys import (
+    Key,
+    Scope,
+    Sent,
+    keys_of,
+    names_record,
+    noun_of,
+    owners,
+    references,
+    within,
 )
 
-_BURST, _BURST_SECONDS = 300, 4.0
-"""More writes than a scenario sends, to find a stock that runs out."""
-_MIN_LISTED, _LISTED_SECONDS = 110, 60.0
-"""More rows than the usual page has. A slow server gets this long to store them."""
+NUMBERS = itertools.count(FIRST_NUMBER)
+"""All entry points share the numbers, because several may lead to one database."""
+VISIBLE_WITHIN = 3.0
+"""Seconds in which a write that goes through a queue must become readable."""
 _BUDGET_SECONDS = 90.0
 """The time after which no further operation is tried."""
-_VISIBLE_WITHIN = 3.0
-"""Seconds in which a write that goes through a queue must become readable."""
-_WORK_WITHIN, _INLINE_WORK_WITHIN = 20.0, 1.5
-"""Seconds in which the work that a write causes must be done, with and without a worker."""
-_BACKLOG_SECONDS = 60.0
-"""A worker must first get through the writes of the earlier trials."""
 _RESTART_SECONDS = 15.0
-_SMALLEST_PAGE = 10
-_JOB = re.compile(r"(?i)task|job|status|result")
-_ID = re.compile(r"(?i)_?(id|uuid|key|slug|code)|\w+_?id")
-_ACTION = re.compile(r"/(create|add|new|list|all|mine|my|get|update|edit|delete|remove)$")
-_VERB = re.compile(r"\.[A-Z][a-z]+(?=\w*$)")
-_NUMBERS = itertools.count(FIRST_NUMBER)
-"""All entry points share the numbers, because several may lead to one database."""
+_MAX_KEYED, _MAX_LISTS = 6, 12
 
-_Key = tuple[Place | None, str, object]
-"""An id: its place in the response or else its template, and its value."""
+
+@dataclass
+class Write:
+    request: Request
+    steps: list[Candidate]
+    """The requests that may work for its record."""
+    key: Key | None = None
+    read: Request | None = None
+    """A request whose response has shown the write's text."""
+    shown: str = ""
+    """That response."""
+    is_lost: bool = False
+    """Whether the documented read of a new record did not find it."""
+
+    @property
+    def noun(self) -> str:
+        return owners(self.request)[-1] if self.request.chosen_key else noun_of(self.request)
 
 
 class OperationTrials:
-    def __init__(
-        self, entry: Entry, sender: Sender, networks: NodeNetworks, *, has_worker: bool
-    ) -> None:
-        self._work_within = _WORK_WITHIN if has_worker else _INLINE_WORK_WITHIN
-        self._backlog = _BACKLOG_SECONDS * has_worker
-        self._latest = Response(0)
-        self._delay = 0.0
-        """The seconds after which the latest write became readable, if not at once."""
-        self._entry = entry
+    def __init__(self, sender: Sender, candidates: Sequence[Candidate], account: Scope) -> None:
         self._sender = sender
-        self._networks = networks
+        self._account = account
         self._deadline = time.monotonic() + _BUDGET_SECONDS
-        self._reads: list[Operation] = []
-        self._fresh: dict[str, Response] = {}
-        """The response to each read before the first write, by its path."""
-        self._accepted: dict[str, list[int]] = {}
-        """The numbers of the successful requests of each operation, by its label."""
-        self._keyed: list[Candidate] = []
-        self._statuses: dict[str, tuple[Request, int]] = {}
-        """The best status that each operation got, by its label."""
+        self.keyed = [each for each in candidates if owners(each.forms[0])]
+        self.reads: list[Request] = []
+        """Those that work without a record."""
+        self.creations: dict[str, Write] = {}
+        """The write that creates each kind of record, by its noun."""
+        self.statuses: dict[str, tuple[Request, int]] = {}
+        """The latest status of each operation, by its label."""
 
-    def run(self, candidates: Sequence[Candidate], *, may_write: bool) -> None:
-        """Fill in the entry's operations, and those that it rejects."""
-        self._keyed = [each for each in candidates if _is_keyed(each.forms[0])]
-        # Reads come first, so that those that succeed need nothing that the survey has written.
-        for each in candidates:
-            if each.forms[0].is_read and not each.forms[0].has(KEY) and self._has_time():
-                self._reads += filter(None, [self._try(each, each.forms[0])])
-                self._fresh[each.forms[0].path] = self._latest
-        writes = [e for e in candidates if not e.forms[0].is_read and not e.forms[0].is_removal]
-        kept = self._writes(writes) if may_write else []
-        reads = sorted(self._reads, key=_rank)
-        covered = {step.label for each in kept for step in each.steps}
-        reads = [each for each in reads if each.request.label not in covered]
-        # A guessed write may have stored something that a read cannot handle. If no read works any
-        # more, the writes have broken the service, and the plan does without them.
-        working = [each for each in reads if self._still_works(each)]
-        if reads and not working:
-            self._entry.doubts.append(f"an answer to {reads[0].request.label} after a write")
-        reads, kept = (working, kept) if working or not reads else (reads, [])
-        entry = self._entry
-        entry.operations = kept + reads[:MAX_READS]
-        sent = {each.label for each in entry.requests}
-        for candidate in candidates:
-            if candidate.is_documented:
-                self._statuses.setdefault(candidate.forms[0].label, (candidate.forms[0], -1))
-        for label, (request, status) in self._statuses.items():
-            if label in sent:
-                continue
-            if status < 0:
-                entry.omitted.append(f"{label} (not tried)")
-            elif 200 <= status < 300:
-                entry.omitted.append(f"{label} (left out to keep the plan short and repeatable)")
-            else:
-                entry.rejected.append((request, status))
-
-    def _has_time(self) -> bool:
+    def has_time(self) -> bool:
         return time.monotonic() < self._deadline
 
-    def _exempt_from_budget(self, began: float) -> None:
-        """Add the time since `began` to the budget, unless a dead service has ended it."""
-        if self._deadline:
-            self._deadline += time.monotonic() - began
-
-    def _still_works(self, read: Operation) -> bool:
-        response = self._send(read.request)
-        read.has_rows &= _has_rows(response)
-        self._statuses[read.request.label] = read.request, response.status
-        return response.is_ok
-
-    def _writes(self, candidates: Sequence[Candidate]) -> list[Operation]:
-        """Return the writes in an order in which each has what it needs from the earlier ones."""
-        kept: list[Operation] = []
-        pending = sorted(candidates, key=lambda each: _is_keyed(each.forms[0]))
-        for _ in range(2):
-            before = len(kept)
-            for candidate in list(pending):
-                covered = {step.label for each in kept for step in each.steps}
-                if len(kept) >= MAX_WRITES or candidate.forms[0].label in covered:
-                    continue
-                if operations := self._write(candidate):
-                    kept += operations
-                    pending.remove(candidate)
-            if len(kept) == before:
-                break
-        return kept
-
-    def _write(self, candidate: Candidate) -> list[Operation]:
-        best = None
-        for request, key_template in _forms_of(candidate):
-            if not self._has_time():
-                break
-            if (operation := self._try_repairing(candidate, request)) is None:
-                status = self._statuses.get(request.label, (request, 404))[1]
-                if status in NEEDS_LOGIN or (status in NO_ROUTE and not candidate.is_documented):
-                    break
-                continue
-            operation.key_template = key_template
-            self._follow(operation, candidate)
-            if candidate.is_documented and not candidate.is_guessed and self._is_lost(operation):
-                # The stack may lose only some of its writes.
-                operation.steps, operation.key_template = [], key_template
-                self._follow(operation, candidate)
-                if self._is_lost(operation):
-                    self._entry.doubts.append(f"a read that finds a record of {request.label}")
-            # A server without validation accepts any body, but stores only the right fields.
-            is_guessed = candidate.is_guessed or not candidate.is_documented
-            if operation.read_back or not is_guessed:
-                best = self._pruned(candidate, operation) if is_guessed else operation
-                break
-            best = best or operation
-        if best is None:
-            return []
-        self._find_listing(best)
-        self._find_changes(best, candidate)
-        self._await_work(best)
-        job = None if best.completion else self._job_of(best)
-        if job and not (best.read_back or best.listing):
-            best, job = job, None
-        return [best, *filter(None, [job])] if self._endures(best, job or best) else []
-
-    def _is_lost(self, write: Operation) -> bool:
-        """Return whether the documented read of a new record did not find it."""
-        return not write.read_back and any(
-            read.is_read and status == 404 and names_record(read) and _belongs(read, write.request)
-            for read, status in self._statuses.values()
-        )
-
-    def _find_listing(self, write: Operation) -> None:
-        request = write.request
-        if request.method == "GRPC" or not request.is_unique:
-            return
-        own = _collection(request)
-        reads = [each.request for each in self._reads if not each.request.guesses_key]
-        # Another list, such as a log of events, may show a record several times, or for ever.
-        for read in sorted(reads, key=lambda each: len(each.path)):
-            if _resource(_collection(read)) == _resource(own) or read is write.read_back:
-                response = self._send(read)
-                write.listing = listing_in(
-                    read, self._fresh[read.path], response, self._accepted[request.label]
-                )
-                if write.listing:
-                    return
-        for read in (each for each in reads if _collection(each) == own):
-            rows = row_count((fresh := self._fresh[read.path]).json)
-            is_short = fresh.text.strip() == "null" or (rows is not None and rows < _SMALLEST_PAGE)
-            if is_short and row_count(self._send(read).json) == rows:
-                self._entry.doubts.append(f"a record of {request.label} in {read.label}")
-
-    def _find_changes(self, write: Operation, candidate: Candidate) -> None:
-        if not (write.read_back or write.listing):
-            return
-
-        def create(number: int) -> object:
-            key = _key_of(write, self._send(write.request, number), number)
-            time.sleep(self._delay)
-            return key
-
-        trials = ChangeTrials(write, self._send, _NUMBERS, create, self._entry.doubts)
-        steps, request = list(write.steps), write.request
-        if request.method == "PUT" and request.route and write.key_template:
-            steps.insert(0, replace(_with_key(request), name=f"{request.name}_again"))
-        described = [e for e in (candidate, *self._keyed) if e.is_documented and not e.is_guessed]
-        for step in steps:
-            if step.method == "DELETE" and names_record(step):
-                write.changes += filter(None, [trials.deletion(step)])
-            elif step.method in ("PUT", "PATCH"):
-                is_documented = any(each.forms[0].label == step.label for each in described)
-                write.changes += filter(None, [trials.update(step, is_documented=is_documented)])
-
-    def _job_of(self, write: Operation) -> Operation | None:
-        """Return a write with the read that polls its job, if that has a path of its own."""
-        reads = [_with_key(e.forms[0]) for e in self._keyed if e.forms[0].method == "GET"]
-        reads = [each for each in reads if _JOB.search(each.path) and each != _record_read(write)]
-        response = self._send(write.request) if reads else Response(0)
-        for place, _, key in _keys(Operation(write.request), response, 0):
-            # The serial number of a record may also be that of an unrelated job.
-            if not place or not (
-                _JOB.search(str(place))
-                or response.status == 202
-                or (isinstance(key, str) and not _record_read(write))
-            ):
-                continue
-            for read in (each for each in reads if self._send(each, key=key).is_ok):
-                job = Operation(
-                    write.request, write.statuses, write.reaches, key_place=place, steps=[read]
-                )
-                self._await_work(job)
-                if job.completion:
-                    return job
-        return None
-
-    def _try_repairing(self, candidate: Candidate, request: Request) -> Operation | None:
-        for _ in range(MAX_REPAIRS):
-            operation = self._try(candidate, request)
-            if operation or (better := repaired(request, self._latest)) is None:
-                break
-            request = better
-        return operation
-
-    def _pruned(self, candidate: Candidate, write: Operation) -> Operation:
-        """Return a write without the guessed fields that the server neither shows nor needs."""
-        if not write.request.json:
-            return write
-        shown = self._create(write)[1]().text
-        body = {name: each for name, each in write.request.json[0].items() if f'"{name}"' in shown}
-        if not body or body == write.request.json[0]:
-            return write
-        if shorter := self._try(candidate, replace(write.request, json=[body])):
-            shorter.key_template = write.key_template * (write.request.method == "PUT")
-            self._follow(shorter, candidate)
-        return shorter if shorter and shorter.read_back else write
-
-    def _create(self, write: Operation) -> tuple[Response, Callable[[], Response]]:
-        """Send a write. Return its response, and a function that reads it back."""
-        response = self._send(write.request, number := next(_NUMBERS))
-        key = _key_of(write, response, number)
-        return response, lambda: self._send(write.read_back or write.steps[0], key=key)
-
-    def _await_work(self, write: Operation) -> None:
-        """Find out whether a write causes work in the background, and how its record shows that."""
-        if (read := _record_read(write)) is None:
-            return
-
-        samples: list[tuple[Response, Callable[[], Response]]] = []
-
-        def create() -> tuple[Any, Callable[[], Any]]:
-            response, look_up = self._create(replace(write, read_back=read))
-            samples.append((response, look_up))
-            return response.json, lambda: look_up().json
-
-        began, sent = time.monotonic(), write.request.json
-        write.completion = find_completion(create, sent, self._work_within, self._backlog)
-        self._exempt_from_budget(began)
-        if write.completion and write.read_back is not read:
-            write.read_back, write.marker = read, ""
-            for change in write.changes:
-                change.is_read_back = False
-        if not write.completion:
-            response, look_up = samples[0]
-            write.stays_pending = is_pending(look_up().json, write.request.json)
-            is_job = _JOB.search(str(write.key_place)) and not write.has_update
-            if write.stays_pending and (response.status == 202 or is_job):
-                self._entry.doubts.append(f"the end of the work of {write.request.label}")
-
-    def _try(self, candidate: Candidate, request: Request) -> Operation | None:
-        """Return an operation if a request succeeds twice, with the same class of status."""
-        reaches, classes = [], set()
-        for _ in range(2):
-            before = self._networks.received()
-            response = self._send(request)
-            self._record(candidate, request, response)
-            if not _succeeded(request, response):
-                return None
-            self._networks.sample()
-            reaches.append({e for e, n in self._networks.received().items() if n > before[e]})
-            classes.add(response.status // 100 * 100)
-        self._entry.slowest = max(self._entry.slowest, response.seconds)
-        statuses = range(min(classes), max(classes) + 100)
-        has_rows = request.method == "GET" and _has_rows(response)
-        return Operation(request, statuses, frozenset(reaches[0] & reaches[1]), has_rows)
-
-    def _record(self, candidate: Candidate, request: Request, response: Response) -> None:
-        if candidate.is_documented or response.status not in (0, *NO_ROUTE):
-            self._statuses[request.label] = request, response.status
-
-    def _send(self, request: Request, number: int = 0, key: object = "") -> Response:
-        number = number or next(_NUMBERS)
-        response = self._latest = self._sender.send(request, number, key)
-        if _succeeded(request, response):
-            self._accepted.setdefault(request.label, []).append(number)
-        if response.status in (0, 502, 503) and not request.is_read and self._reads:
+    def send(self, request: Request, candidate: Candidate | None = None) -> Response:
+        """Send a request without marks, and note the status if it is that of a candidate."""
+        if request.has(KEY):
+            return Response(404)
+        response = self._sender.send(request)
+        if candidate and (candidate.is_documented or response.status not in (0, *NO_ROUTE)):
+            self.statuses[candidate.forms[0].label] = candidate.forms[0], response.status
+        if response.status in (0, 502, 503) and not request.is_read and self.reads:
             # A body that the service does not expect may have crashed it.
             deadline = time.monotonic() + _RESTART_SECONDS
-            probe = min(self._reads, key=_rank).request
-            while self._has_time() and not self._sender.send(probe).is_ok:
+            while self.has_time() and not self._sender.send(self.reads[0]).is_ok:
                 if time.monotonic() > deadline:
                     self._deadline = 0.0
                 time.sleep(0.2)
         return response
 
-    def _follow(self, write: Operation, candidate: Candidate) -> None:
-        """Find the id of what a write creates, a way to read it back, and what else accepts it."""
-        number = next(_NUMBERS)
-        response = self._send(write.request, number)
-        keyed = [each for each in self._keyed if _belongs(each.forms[0], write.request)]
-        if not candidate.is_documented and write.request.method == "POST":
-            labels = {each.forms[0].label for each in keyed}
-            keyed = [
-                e for e in usual_steps(write.request) if e.forms[0].label not in labels
-            ] + keyed
-        keyed.sort(key=lambda each: (each.forms[0].is_removal, not each.forms[0].is_read))
+    def working_form(self, candidate: Candidate) -> Write | None:
+        best = None
+        is_guessed = candidate.is_guessed or not candidate.is_documented
+        for form in self._forms(candidate):
+            if not self.has_time():
+                break
+            request, response = self._repairing(candidate, form)
+            if not succeeded(request, response):
+                if response.status in NEEDS_LOGIN:
+                    break
+                if response.status in NO_ROUTE and not candidate.is_documented:
+                    break
+            elif write := self._followed(candidate, request):
+                if not is_guessed:
+                    # The stack may lose only some of its writes.
+                    return (write.is_lost and self._followed(candidate, request)) or write
+                # A server without validation accepts any body, but stores only the right fields.
+                if write.read:
+                    return self._pruned(candidate, write)
+                best = best or write
+        return best
+
+    def _forms(self, candidate: Candidate) -> Iterator[Request]:
+        for form in candidate.forms:
+            if form.method == "PUT" and form.route and owners(form)[-1] not in self.creations:
+                # The request chooses the id.
+                for key in (f"example{NUMBER}", NUMBER):
+                    yield replace(form, chosen_key=key)
+            yield form
+
+    def _repairing(self, candidate: Candidate, request: Request) -> tuple[Request, Response]:
+        for _ in range(MAX_REPAIRS):
+            response = self._create(request, next(NUMBERS), candidate)[0].response
+            if (better := repaired(request, response)) is None:
+                break
+            request = better
+        return request, response
+
+    def _create(
+        self, request: Request, number: int, candidate: Candidate | None = None, depth: int = 0
+    ) -> tuple[Sent, Scope]:
+        """Send a write after the writes of the records that it names. Also return their ids."""
+        scope = dict(self._account)
+        for noun in needs(request) if depth < len(self.creations) else ():
+            if noun not in scope and (parent := self.creations.get(noun)) and parent.key:
+                sent, above = self._create(parent.request, next(NUMBERS), depth=depth + 1)
+                scope |= {**above, noun: parent.key.of(sent)}
+        concrete = numbered(placed(scope, request), number)
+        return Sent(concrete, self.send(concrete, candidate)), scope
+
+    def _followed(self, candidate: Candidate, request: Request) -> Write | None:
+        """Send a write once more, and look for its text. Return None if it fails this time."""
+        sent, scope = self._create(request, number := next(NUMBERS), candidate)
+        if not succeeded(request, sent.response):
+            return None
+        write = Write(request, self._steps(candidate, request))
+        names = {name for each in write.steps for name in [*each.forms[0].parameters][-1:]}
+        keys = list(keys_of(placed(scope, request), sent.response, names))
+        own = [each.forms[0] for each in write.steps if each.forms[0].is_read]
         # The id of a job is often looked up under another path.
-        reads = [e for e in (*keyed, *self._keyed) if e.forms[0].is_read][:6]
-        keys = list(_keys(write, response, number))
-        lookups = [(_with_key(each.forms[0]), key) for key in keys for each in reads]
-        lookups += [(each.request, (None, "", "")) for each in sorted(self._reads, key=_rank)[:12]]
-        found = self._find_read_back(write, lookups, number)
-        place, template, key = found or (keys[0] if keys else (None, "", ""))
-        if key == "" and keys:
-            place, template, key = keys[0]
-        write.key_place, write.key_template = place, template
-        for each in keyed if key != "" else ():
-            is_wanted = len(write.steps) < 4 or names_record(_with_key(each.forms[0]))
-            if each is not candidate and is_wanted:
-                write.steps += (steps := self._step(each, key, write))
-                if steps and not steps[0].is_read and not steps[0].is_removal and place:
-                    # An update of a title may change the slug.
-                    moved = part_at(self._latest.json, place)
-                    key = moved if str(self._accepted[steps[0].label][-1]) in str(moved) else key
-        if not (write.steps or write.is_keyed or (write.read_back and write.request.route)):
-            write.key_place, write.key_template = None, ""
-
-    def _step(self, candidate: Candidate, key: object, write: Operation) -> list[Request]:
-        # The body that has created a record is the best guess at one that updates it.
-        first, body = candidate.forms[0], write.request.json
-        is_guessed = candidate.is_guessed or (not candidate.is_documented and first.json and body)
-        like_create = [replace(first, json=body)] if is_guessed else []
-        for form in (*like_create, *candidate.forms[:4]):
-            request = keeping_key(_with_key(form), write)
-            if better := repaired(request, response := self._send(request, key=key)):
-                response = self._send(request := better, key=key)
-            self._record(candidate, request, response)
-            if response.is_ok:
-                return [request]
-        return []
-
-    def _find_read_back(
-        self, write: Operation, lookups: Sequence[tuple[Request, _Key]], number: int
-    ) -> _Key | None:
-        markers = _markers(write.request)
-        deadline = time.monotonic() + _VISIBLE_WITHIN
-        self._delay = 0.0
-        while markers and lookups:
-            for request, key in lookups:
-                response = self._send(request, key=key[2])
-                for marker in markers if response.is_ok else ():
-                    if str(filled(marker, number)) in response.text and not self._echoes(
-                        request, key[1], marker
-                    ):
-                        write.read_back, write.marker = request, marker
-                        return key
+        others = [e.forms[0] for e in self.keyed if e.forms[0].is_read and e.forms[0] not in own]
+        lookups: list[tuple[Request, Key | None]] = [
+            (read, key) for key in keys for read in [*own, *others][:_MAX_KEYED]
+        ]
+        lookups += [(each, None) for each in (*self.lists_of(request), *self.reads[:_MAX_LISTS])]
+        write.key = next(iter(keys), None)
+        statuses: dict[str, set[int]] = {}
+        deadline = time.monotonic() + VISIBLE_WITHIN
+        while placed(scope, request).is_unique and lookups:
+            for read, key in lookups:
+                value = key.of(sent) if key else None
+                response = self.send(at_record(scope, read, value))
+                statuses.setdefault(read.label, set()).add(response.status)
+                is_shown = response.is_ok and str(number) in response.text
+                if is_shown and not self._echoes(scope, read, value, number):
+                    return replace(write, key=key or write.key, read=read, shown=response.text)
             if time.monotonic() > deadline:
                 break
             time.sleep(0.5)
-            self._delay += 0.5
-        return None
+        described = [e.forms[0] for e in write.steps if e.is_documented and e.forms[0].is_read]
+        found = [statuses.get(each.label, set()) for each in described if names_record(each)]
+        write.is_lost = any(404 in each and 200 not in each for each in found)
+        return write
 
-    def _echoes(self, read: Request, key_template: str, marker: str) -> bool:
-        """Return whether a read shows the marker even for a key that was never written."""
-        number = next(_NUMBERS)
-        response = self._send(read, key=filled(key_template, number) or number)
-        return response.is_ok and str(filled(marker, number)) in response.text
+    def lists_of(self, write: Request) -> list[Request]:
+        """Return the reads of the collection that a write adds to."""
+        nested = [e.forms[0] for e in self.keyed if e.forms[0].is_read]
+        nested = [e for e in nested if not names_record(e) and owners(e) == owners(write)]
+        plain = sorted((e for e in self.reads if not e.guesses_key), key=lambda e: len(e.path))
+        return [each for each in (*nested, *plain) if noun_of(each) == noun_of(write)]
 
-    def _endures(self, write: Operation, job: Operation) -> bool:
-        """Send a write many times, and find out how much of that its lists show."""
-        listing = write.listing
-        is_listed = write.read_back is not None and not write.is_keyed
-        began, least = time.monotonic(), min(_BURST, _MIN_LISTED) * bool(is_listed or listing)
-        numbers: list[int] = []
-        # A long queue would delay the trials of the other writes.
-        most = _BURST_SECONDS / job.completion.seconds if job.completion else _BURST
-        while len(numbers) < min(max(most, least / 4), _BURST):
-            # Some lists end at 200 or 250 rows.
-            usual = _LISTED_SECONDS / 3 if least else _BURST_SECONDS
-            seconds = _LISTED_SECONDS if len(numbers) < least else usual
-            if time.monotonic() - began > seconds:
-                break
-            response = self._send(write.request, number := next(_NUMBERS))
-            if response.status not in write.statuses:
-                self._statuses[write.request.label] = write.request, response.status
-                return False
-            numbers.append(number)
-        for change in write.changes:
-            # A cached list that only a change refreshes must not pass for a full page.
-            response = self._send(write.request, number := next(_NUMBERS))
-            self._send(change.request, key=_key_of(write, response, number))
-        is_enough = len(numbers) >= least
-        if write.read_back and is_listed:
-            write.read_back = self._whole_list(write.read_back, numbers) if is_enough else None
-        if listing:
-            listing.widest = self._whole_list(listing.read, numbers) if is_enough else None
-            listing.is_whole = listing.widest is not None
-            initial = row_count(self._fresh[listing.read.path].json) or 0
-            measure_pages(listing, self._send, numbers, initial)
-        self._exempt_from_budget(began)
-        return True
+    def _steps(self, candidate: Candidate, write: Request) -> list[Candidate]:
+        noun = Write(write, []).noun
+        if noun in needs(write):
+            return []
+        steps = [e for e in self.keyed if owners(e.forms[0])[-1] == noun]
+        steps = [each for each in steps if each.forms[0].method != "POST"]
+        if not candidate.is_documented and write.method == "POST":
+            labels = {each.forms[0].label for each in steps}
+            steps = [e for e in usual_steps(write) if e.forms[0].label not in labels] + steps
+        return sorted(steps, key=lambda e: (not e.forms[0].is_read, not names_record(e.forms[0])))
 
-    def _whole_list(self, read: Request, numbers: Sequence[int]) -> Request | None:
-        deadline = time.monotonic() + _VISIBLE_WITHIN
-        while True:
-            for form in larger_pages(read):
-                if spans(self._send(form), numbers):
-                    return form
-            if time.monotonic() > deadline:
-                return None
-            time.sleep(0.5)
+    def _echoes(self, scope: Scope, read: Request, key: object, number: int) -> bool:
+        """Return whether a read shows the number even for a key that was never written."""
+        if str(number) not in str(key):
+            return False
+        other = str(next(NUMBERS))
+        response = self.send(at_record(scope, read, str(key).replace(str(number), other)))
+        return response.is_ok and other in response.text
+
+    def _pruned(self, candidate: Candidate, write: Write) -> Write:
+        """Return a write without the guessed fields that the server neither shows nor needs."""
+        if not write.request.json:
+            return write
+        whole = write.request.json[0]
+        body = {name: each for name, each in whole.items() if f'"{name}"' in write.shown}
+        if not body or body == whole:
+            return write
+        shorter = self._followed(candidate, replace(write.request, json=[body]))
+        return shorter if shorter and shorter.read else write
 
 
-def _key_of(write: Operation, response: Response, number: int) -> object:
-    key = dict(leaves(response.json)).get(write.key_place or (), "")
-    return filled(write.key_template, number) or key
+def needs(write: Request) -> list[str]:
+    """Return the kinds of records that a write names, the innermost first."""
+    above = owners(write)[: -1 if write.chosen_key else None]
+    others = [each for each in references(write).values() if each != noun_of(write)]
+    return list(dict.fromkeys([*reversed(above), *others]))
 
 
-def _record_read(write: Operation) -> Request | None:
-    reads = (write.read_back, *write.steps[:1])
-    return next((each for each in reads if each and each.method == "GET" and each.has(KEY)), None)
+def placed(scope: Scope, write: Request) -> Request:
+    """Return a write that names the records which it needs, and no earlier one of its own kind."""
+    scope = {noun: scope[noun] for noun in needs(write) if noun in scope}
+    return at_record(scope, write, write.chosen_key or None)
 
 
-def _collection(request: Request) -> str:
-    return (request.route or request.path).partition("?")[0].partition(KEY)[0].rstrip("/")
+def at_record(scope: Scope, request: Request, key: object) -> Request:
+    """Return a request whose last parameter is a key, unless that is None."""
+    return within(scope if key is None else {**scope, owners(request)[-1]: key}, request)
 
 
-def _resource(path: str) -> str:
-    """Return what `/notes`, `/note/add` and `/notes/mine` have in common."""
-    return _ACTION.sub("", path).rstrip("s")
-
-
-def _rank(read: Operation) -> tuple[int, bool]:
-    """Order reads by how much of the stack they test."""
-    return -len(read.reaches), bool(HEALTH.search(read.request.path))
-
-
-def _has_rows(response: Response) -> bool:
-    return isinstance(response.json, list) and bool(response.json)
-
-
-def _succeeded(request: Request, response: Response) -> bool:
+def succeeded(request: Request, response: Response) -> bool:
     # A form is answered with a redirect.
     return response.is_ok or (response.status in (301, 302) and request.method == "POST")
-
-
-def _is_keyed(request: Request) -> bool:
-    return bool(request.route) or request.has(KEY)
-
-
-def _with_key(request: Request) -> Request:
-    return replace(request, path=request.route or request.path)
-
-
-def _belongs(keyed: Request, create: Request) -> bool:
-    """Return whether a request names a member of the collection that another one adds to."""
-    if create.method == "GRPC":
-        # `Notes.GetNote` belongs to `Notes.CreateNote`.
-        return _VERB.sub("", keyed.path) == _VERB.sub("", create.path)
-    return _resource(_collection(keyed)) == _resource(_collection(create))
-
-
-def _forms_of(candidate: Candidate) -> Iterator[tuple[Request, str]]:
-    """Yield the ways to send a write by itself, each with the key that it chooses, if any."""
-    for form in candidate.forms:
-        for key in (f"key{NUMBER}", NUMBER) if form.route and form.method == "PUT" else ():
-            yield replace(form, path=form.route.replace(KEY, key)), key
-        if not form.has(KEY):
-            yield form, ""
-
-
-def _keys(write: Operation, response: Response, number: int) -> Iterator[_Key]:
-    """Yield the values that may identify what a write has created."""
-    if write.key_template:
-        yield None, write.key_template, filled(write.key_template, number)
-        return
-    for place, template in leaves(write.request.json[:1]):
-        if len(place) == 2 and str(place[1]).lower() in ("id", "key") and is_unique(template):
-            yield None, template, filled(template, number)
-    named = [
-        (place, value)
-        for place, value in leaves(response.json)
-        if type(value) in (int, str) and len(place) < 3 and _ID.fullmatch(str(("id", *place)[-1]))
-    ]
-    # `id` comes before `owner_id`.
-    named.sort(key=lambda each: (len(str(("id", *each[0])[-1])), len(each[0])))
-    yield from ((place, "", value) for place, value in named[:3])
-
-
-def _markers(write: Request) -> list[str]:
-    """Return the templates of the values by which a response could show a write."""
-    values = [value for _, value in leaves(write.json) if is_unique(value)]
-    values += re.findall(f"[a-z]+{NUMBER}", write.text or "")
-    # The rest of a text, such as `@` or `/`, may be escaped in the response.
-    ends = (re.search(f"[A-Za-z-]*[{NUMBER}{DIGITS}]", each) for each in values)
-    markers = dict.fromkeys(each[0] if each else NUMBER for each in ends)
-    # A bare number survives a change of case, but is the likeliest to occur by accident.
-    markers |= {NUMBER: None} if markers and NUMBER not in write.path else {}
-    return sorted(markers, key=lambda each: each == NUMBER)

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
-from html.parser import HTMLParser
+from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urljoin, urlsplit
 
 from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
-from planc.scaffold.request_templates import DISRUPTIVE, KEY, Request
+from planc.scaffold.request_templates import DISRUPTIVE, FIRST_NUMBER, KEY, Request, numbered
 from planc.scaffold.survey.body_guesses import example_for, form_request, guessed_writes
+from planc.scaffold.survey.html_pages import Page
 from planc.scaffold.survey.http_sender import HttpSender, Response
 from planc.scaffold.survey.source_hints import SourceHints
 
@@ -23,8 +23,6 @@ _MAX_PATHS, _MAX_PAGES, _MAX_SCRIPTS, _MAX_WRITES = 400, 12, 4, 40
 _SCRIPT_PATH = re.compile(r"""["'`](/(?:api|v\d)/[\w/-]{1,80})["'`]""")
 _UNSAFE_READ = re.compile(r"(?i)delete|remove|destroy")
 _UNKNOWN = "planc-no-such-path"
-_CSRF_HEADERS = {"Cookie": f"csrftoken={'planc' * 6}00", "X-CSRFToken": f"{'planc' * 6}00"}
-"""Django lets a client choose its token, if it sends the same one in both places."""
 
 
 @dataclass
@@ -44,6 +42,7 @@ class PathProbe:
 
     def __init__(self, sender: HttpSender) -> None:
         self.sender = sender
+        self.has_written = False
         self._responses: dict[str, Response] = {}
 
     def get(self, path: str) -> Response:
@@ -60,6 +59,9 @@ class PathProbe:
 
     def accepts(self, write: Request) -> bool:
         """Send a write, and return whether the server has a route for it."""
+        self.has_written = True
+        # The example's own values would create the record that the example of a read names.
+        write = numbered(with_varied_bodies(write)[0], FIRST_NUMBER - 2)
         status = self.sender.send(write).status
         unknown = replace(write, path=f"/{_UNKNOWN}")
         return status not in (0, *NO_ROUTE) and status != self.sender.send(unknown).status
@@ -69,32 +71,6 @@ def _shape(response: Response, path: str) -> tuple[int, str]:
     """Return a response without what varies: an echo of the path, counters, times and ids."""
     text = response.text.replace(path, "").replace(path.rstrip("/").rpartition("/")[2], "")
     return response.status, re.sub(r"[\w-]*\d[\w-]*", "", text[:4000])
-
-
-@dataclass
-class _Page(HTMLParser):
-    links: list[str] = field(default_factory=list)
-    scripts: list[str] = field(default_factory=list)
-    forms: list[tuple[str, dict[str, Any], list[str]]] = field(default_factory=list)
-    """Each form that is posted, with its action, its values and the names of the preset ones."""
-
-    def __post_init__(self) -> None:
-        super().__init__()
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        given = {name: value or "" for name, value in attrs}
-        if tag == "a":
-            self.links.append(given.get("href", ""))
-        elif tag == "script" and "src" in given:
-            self.scripts.append(given["src"])
-        elif tag == "form" and given.get("method", "").lower() == "post":
-            self.forms.append((given.get("action", ""), {}, []))
-        elif tag in ("input", "textarea", "button") and self.forms and (name := given.get("name")):
-            _, values, fixed = self.forms[-1]
-            # A hidden token is valid only for one start of the stack, and may be a secret.
-            if given.get("type") not in ("hidden", "file") and name not in values:
-                values[name] = given.get("value") or example_for(name, given.get("type", ""))
-                fixed += [name] if given.get("value") else []
 
 
 def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> list[Candidate]:
@@ -113,14 +89,14 @@ def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> 
     writes += [e for e in paths if "POST" in methods[e] and (e in live or e[:-1] not in live)]
     targets = [("POST", each) for each in dict.fromkeys(writes)]
     targets += [("PUT", each) for each in paths if "PUT" in methods[each]]
-    targets = [each for each in targets if each[1].count(KEY) < 2]
+    targets = [each for each in targets if each[1].count(KEY) < 3]
     logins = [e for e in targets[_MAX_WRITES:] if LOG_IN.search(e[1]) or SIGN_UP.search(e[1])]
     for method, path in (*targets[:_MAX_WRITES], *logins[:_MAX_WRITES]):
         if not any(each.forms[0].label == f"{method} {path}" for each in forms):
             listing = probe.get(path).json if path in live else None
             guesses = guessed_writes(_request(method, path), listing, hints)
             found.append(Candidate(list(guesses), is_documented=False))
-    keyed = [each for each in paths if each.count(KEY) == 1]
+    keyed = [each for each in paths if 0 < each.count(KEY) < 3]
     return found + [Candidate([_request("GET", each)], is_documented=False) for each in keyed]
 
 
@@ -135,9 +111,10 @@ def described(request: Request, hints: SourceHints) -> Candidate:
 
 def usual_steps(create: Request) -> Iterator[Candidate]:
     """Yield the requests that REST conventions suggest for what a POST has created."""
-    path = f"{create.path.rstrip('/')}/{KEY}{'/' * create.path[1:].endswith('/')}"
+    above = create.route or create.path
+    path = f"{above.rstrip('/')}/{KEY}{'/' * above[1:].endswith('/')}"
     yield Candidate([_request("GET", path)], is_documented=False)
-    body = replace(create, path=path, route=path)
+    body = replace(create, path=path, route=path, page="")
     for method in ("PUT", "PATCH"):
         update = replace(body, method=method, name=_request(method, path).name)
         yield Candidate([update], is_documented=False)
@@ -172,19 +149,21 @@ def _crawl(probe: PathProbe, known: Sequence[str]) -> tuple[list[str], list[Cand
     for index, path in enumerate(pages):
         if index == _MAX_PAGES:
             break
-        response, page = probe.get(path), _Page()
-        if response.is_ok and "html" in response.content_type:
-            page.feed(response.text)
-            named += _SCRIPT_PATH.findall(response.text)
+        response = probe.get(path)
+        text = response.text if response.is_ok and "html" in response.content_type else ""
+        page = Page(text)
+        named += _SCRIPT_PATH.findall(text)
         base = response.path or path
         # A link with a number leads to a row that the next start of the stack may not have.
         links = [e for e in _own(base, [base, *page.links]) if not re.search(r"\d\d|/\d|\.\w+$", e)]
         pages += [each for each in dict.fromkeys(links) if each not in pages]
         scripts += _own(base, page.scripts)
-        for action, values, fixed in page.forms:
-            for target in _own(base, [action]) if values else ():
-                headers = _CSRF_HEADERS if "csrfmiddlewaretoken" in response.text else {}
-                request = replace(_request("POST", target), headers=headers)
+        for form in page.forms:
+            fields = form.fields.items()
+            values = {name: preset or example_for(name, kind) for name, (kind, preset) in fields}
+            fixed = [name for name, (_, preset) in fields if preset]
+            for target in _own(base, [form.action]) if values else ():
+                request = replace(_request("POST", target), page=base if form.hidden else "")
                 forms[target] = Candidate([form_request(request, values, fixed)])
     for script in list(dict.fromkeys(scripts))[:_MAX_SCRIPTS]:
         named += _SCRIPT_PATH.findall(probe.get(script).text)

@@ -14,7 +14,7 @@ from typing import Any
 
 from planc.scaffold.api_discovery import project_files
 from planc.scaffold.request_templates import KEY
-from planc.scaffold.survey.example_bodies import SUFFIXES, Example, examples_in
+from planc.scaffold.survey.example_bodies import SUFFIXES, Example, examples_in, is_example_of
 
 _SUFFIX = re.compile(
     r"\.(py|[mc]?js|[jt]sx|ts|vue|svelte|go|rs|java|kt|scala|groovy|[cf]s|rb|php|exs?|clj|swift|dart"
@@ -73,7 +73,7 @@ class SourceHints:
     examples: list[Example] = field(default_factory=list)
 
     def examples_for(self, path: str) -> list[dict[str, Any]]:
-        return [body for end, body in self.examples if end and path.rstrip("/").endswith(end)]
+        return [body for end, body in self.examples if is_example_of(end, path)]
 
     def fields_for(self, path: str) -> list[dict[str, str]]:
         """Return the sets of fields, starting with the types that are named like a path."""

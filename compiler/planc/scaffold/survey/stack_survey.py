@@ -1,10 +1,10 @@
-"""The survey as a whole: finds a stack's entry points, tries them, and watches its connections."""
+"""The survey as a whole: finds a stack's entry points, and records a session at each."""
 
 from __future__ import annotations
 
 import pickle
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 from importlib.util import find_spec
@@ -13,26 +13,24 @@ from typing import Any
 
 from planc.analysis.schema_file_loader import load_document
 from planc.scaffold.openapi_requests import Api
-from planc.scaffold.stack_facts import MAX_ENTRIES, NEEDS_LOGIN, Entry, StackFacts
-from planc.scaffold.survey.account_login import AccountLogin, changes_account
+from planc.scaffold.survey.account_login import Account, AccountLogin, changes_account
 from planc.scaffold.survey.api_descriptions import api_through, served_description
+from planc.scaffold.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
+from planc.scaffold.survey.guessed_session import GuessedSession
 from planc.scaffold.survey.http_sender import HttpSender, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
-from planc.scaffold.survey.operation_trials import OperationTrials
+from planc.scaffold.survey.open_doors import open_ports, responding
 from planc.scaffold.survey.path_search import Candidate, PathProbe, described, search_paths
+from planc.scaffold.survey.plain_words import PlainWords
 from planc.scaffold.survey.source_hints import read_source_hints
-from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.compose.stack import plan_name
 from planc_vocabulary.json_schema import Document
 
 _SECONDS_PER_ENTRY = 240.0
 """The time after which a sender gives up. The trials end sooner by themselves."""
 _MAX_SURVEYED = 6
-_STARTS_WITHIN, _MAY_START_WITHIN, _POLL_SECONDS = 60.0, 10.0, 0.25
+_STARTS_WITHIN, _MAY_START_WITHIN = 60.0, 10.0
 """Seconds for a published port, and for a service that may never open one."""
-_QUIET_SECONDS = 2.0
-"""Seconds without requests, after which only lasting connections are still open."""
-_STARTING = (502, 503, 504)
 
 
 @dataclass(frozen=True)
@@ -54,7 +52,7 @@ class SurveyOrder:
 
 
 def survey(order_file: str, *groups: Any) -> bool:
-    """Survey the stack, and replace the pickled order with what `conclude` needs."""
+    """Survey the stack, and replace the pickled order with the pickled `Guesses`."""
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
     nodes = [
         RunningNode(name, tuple(filter(None, (e.placement.address, e.placement.address6))), e.pid)
@@ -63,22 +61,8 @@ def survey(order_file: str, *groups: Any) -> bool:
         if e.pid or e.restarts
     ]
     with closing(NodeNetworks(nodes)) as networks:
-        facts = StackSurvey(order, nodes, networks).facts()
-    pairs = zip(order.services, groups, strict=True)
-    facts.unsteady = [name for name, group in pairs if any(each.restarts for each in group)]
-    Path(order_file).write_bytes(pickle.dumps((order.services, facts)))
-    return True
-
-
-def conclude(order_file: str, *groups: Any) -> bool:
-    """Add what the nodes' states after the survey show, and leave only the facts in the file."""
-    services, facts = pickle.loads(Path(order_file).read_bytes())
-    for name, group in zip(services, groups, strict=True):
-        if not any(each.pid or each.restarts for each in group):
-            facts.jobs.append(name)
-    facts.links = [link for link in facts.links if set(link).isdisjoint(facts.jobs)]
-    facts.entries = [each for each in facts.entries if each.service not in facts.jobs]
-    Path(order_file).write_bytes(pickle.dumps(facts))
+        guesses = StackSurvey(order, nodes, networks).guesses()
+    Path(order_file).write_bytes(pickle.dumps(guesses))
     return True
 
 
@@ -90,73 +74,39 @@ class StackSurvey:
         self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
         self._networks = networks
         self._hints = read_source_hints(order.sources)
-        self._facts = StackFacts(is_observed=True, published={e.service for e in order.entries})
+        self._notes: list[str] = []
+        self._words = PlainWords()
+        self._has_written = False
         self._unused = dict.fromkeys(order.documents)
         self._served: dict[tuple[str, int], tuple[str, Document] | None] = {}
 
-    def facts(self) -> StackFacts:
-        facts, networks = self._facts, self._networks
-        networks.sample()
-        entries = list(self._responding(self._order.entries, _STARTS_WITHIN))
-        facts.start_seconds = networks.ages()
-        facts.start_work = networks.cpu_seconds()
-        for entry in entries[:_MAX_SURVEYED]:
-            self._explore(entry)
-        if not any(each.operations or each.rejected for each in entries):
+    def guesses(self) -> Guesses:
+        entries = self._explored(self._order.entries, _STARTS_WITHIN)
+        if not any(each.exchanges or each.rejected for each in entries):
             tried = {each.service for each in entries}
             inner = [Entry(each, 0) for each in self._order.own if each not in tried]
-            entries = list(self._responding(inner, _MAY_START_WITHIN))
-            for entry in entries[:_MAX_SURVEYED]:
-                self._explore(entry)
-            if any(each.operations for each in entries):
-                facts.notes.append("no published port responds, so requests go to an inner one")
-        facts.entries = _without_repeats(entries[:_MAX_SURVEYED])
-        if skipped := [*facts.entries[MAX_ENTRIES:], *entries[_MAX_SURVEYED:]]:
+            entries = self._explored(inner, _MAY_START_WITHIN)
+            if any(each.exchanges for each in entries):
+                self._notes.append("no published port responds, so requests go to an inner one")
+        self._networks.sample()
+        kept = _without_repeats(entries[:_MAX_SURVEYED], self._networks.links)
+        if skipped := [*kept[MAX_ENTRIES:], *entries[_MAX_SURVEYED:]]:
             names = ", ".join(f"{plan_name(each.service)}:{each.port}" for each in skipped)
-            facts.notes.append(f"to keep the plan short, no request goes to {names}")
-        del facts.entries[MAX_ENTRIES:]
-        facts.notes += (
+            self._notes.append(f"to keep the plan short, no request goes to {names}")
+        self._notes += (
             f"{e} is not used, because no entry point has its paths" for e in self._unused
         )
-        earlier = networks.sample()
-        for _ in range(10):
-            time.sleep(_QUIET_SECONDS / 10)
-            earlier &= networks.sample()
-        facts.lasting = {server for _, _, server in earlier}
-        facts.links = sorted(networks.links)
-        return facts
+        return Guesses(kept[:MAX_ENTRIES], self._notes)
 
-    def _responding(self, entries: Sequence[Entry], seconds: float) -> Iterator[Entry]:
-        """Yield the entry points that speak HTTP or gRPC, after waiting for them to start."""
-        deadline = time.monotonic() + seconds
-        entries = [each for each in entries if each.service in self._addresses]
-        # A service without a healthcheck may count as ready before it listens.
-        services = {each.service for each in entries}
-        while time.monotonic() < deadline and services - {
-            each.service for each in entries if self._open_ports(each)
-        }:
-            time.sleep(_POLL_SECONDS)
-            self._networks.sample()
-        for wanted in entries:
-            for port in self._open_ports(wanted):
-                entry = replace(
-                    wanted, port=port, operations=[], rejected=[], omitted=[], doubts=[]
-                )
-                while (status := self._sender(entry).get(f"{entry.prefix}/").status) in _STARTING:
-                    if time.monotonic() > deadline:
-                        break
-                    time.sleep(_POLL_SECONDS)
-                yield entry if status else replace(entry, protocol="grpc")
-
-    def _open_ports(self, entry: Entry) -> list[int]:
-        ports = self._networks.ports(entry.service)
-        if entry.port:
-            return [each for each in ports if each == entry.port]
-        return [e for e in ports if WELL_KNOWN_NAMES.get(e, "http") in ("http", "grpc")][:3]
+    def _explored(self, wanted: Sequence[Entry], seconds: float) -> list[Entry]:
+        entries = responding(wanted, self._addresses, self._networks, seconds)
+        for entry in entries[:_MAX_SURVEYED]:
+            (self._explore_grpc if entry.protocol == "grpc" else self._explore_http)(entry)
+        return entries
 
     def _explore_grpc(self, entry: Entry) -> None:
         if not find_spec("grpc"):
-            self._facts.notes.append(
+            self._notes.append(
                 f"port {entry.port} of {plan_name(entry.service)} does not speak HTTP/1; "
                 "if it serves gRPC, install planc's extra `grpc` and generate the plan again"
             )
@@ -164,21 +114,18 @@ class StackSurvey:
         from planc.scaffold.survey.grpc_methods import GrpcSender
 
         address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
-        with closing(GrpcSender(address, entry.port, deadline)) as sender:
+        with closing(GrpcSender(address, entry.door, deadline)) as sender:
             entry.source = "gRPC reflection"
             self._try(entry, sender, list(sender.candidates()))
-        if not entry.operations and not entry.rejected:
-            self._facts.notes.append(
+        if not entry.exchanges and not entry.rejected:
+            self._notes.append(
                 f"no request goes to port {entry.port} of {plan_name(entry.service)}, "
                 "which offers neither plain HTTP nor gRPC reflection"
             )
 
     def _sender(self, entry: Entry) -> HttpSender:
         deadline = time.monotonic() + _SECONDS_PER_ENTRY
-        return HttpSender(self._addresses[entry.service], entry.port, entry.host, deadline)
-
-    def _explore(self, entry: Entry) -> None:
-        (self._explore_grpc if entry.protocol == "grpc" else self._explore_http)(entry)
+        return HttpSender(self._addresses[entry.service], entry.door, deadline)
 
     def _explore_http(self, entry: Entry) -> None:
         probe = PathProbe(self._sender(entry))
@@ -191,26 +138,24 @@ class StackSurvey:
             sources += [source] if new else []
             entry.omitted += api.omitted if new else ()
             candidates |= {each.label: described(each, self._hints) for each in new}
+        self._has_written |= probe.has_written
         if candidates:
             entry.source = " and ".join(sources)
-            sender = self._logged_in(entry, list(candidates.values()))
-            self._try(entry, sender, list(candidates.values()))
-        is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
-        if not entry.operations and not is_locked:
+            found = list(candidates.values())
+            self._try(entry, self._sender(entry), found, self._account(entry, found))
+        if not entry.exchanges and not entry.is_locked:
             known = [f"{entry.prefix}/", *self._order.health_paths.get(entry.service, ())]
             known += [entry.prefix] if entry.prefix else []
             entry.source = "the paths that answer"
             found = search_paths(PathProbe(self._sender(entry)), self._hints, known)
-            if (sender := self._logged_in(entry, found)).headers:
+            if account := self._account(entry, found):
+                sender = replace(self._sender(entry), headers=account.headers)
                 found = search_paths(PathProbe(sender), self._hints, known)
-            self._try(entry, sender, found)
+            self._try(entry, self._sender(entry), found, account)
 
-    def _logged_in(self, entry: Entry, candidates: Sequence[Candidate]) -> HttpSender:
-        """Return a sender for an entry point, with the session of a new account if possible."""
-        account = AccountLogin(self._sender(entry), candidates)
-        session = account.open_session() if self._may_write(entry) else None
-        entry.login, headers = session or (None, {})
-        return replace(self._sender(entry), headers=headers)
+    def _account(self, entry: Entry, candidates: Sequence[Candidate]) -> Account | None:
+        login = AccountLogin(self._sender(entry), candidates)
+        return login.open_session() if self._may_write(entry) else None
 
     def _may_write(self, entry: Entry) -> bool:
         # A tool such as a database's admin page is not the system under test.
@@ -218,7 +163,13 @@ class StackSurvey:
         behind = {server for client, server in self._networks.links if client == entry.service}
         return self._order.may_write and bool({entry.service, *behind} & {*self._order.own})
 
-    def _try(self, entry: Entry, sender: Sender, candidates: Sequence[Candidate]) -> None:
+    def _try(
+        self,
+        entry: Entry,
+        sender: Sender,
+        candidates: Sequence[Candidate],
+        account: Account | None = None,
+    ) -> None:
         firsts = [each.forms[0] for each in candidates]
         entry.omitted += (
             f"{each.label} (a stream, or it may stop the service)"
@@ -226,19 +177,24 @@ class StackSurvey:
             if not each.is_harmless
         )
         harmless = [each for each in candidates if each.forms[0].is_harmless]
-        if entry.login and entry.login.sign_up:
+        if account and isinstance(sender, HttpSender):
+            sender = replace(sender, headers=account.headers)
+            for sent in (account.sign_up, account.login):
+                entry.exchanges += sent.response.exchanges
+                entry.exercised.add(sent.request.label)
             risky = [each for each in harmless if changes_account(each.forms[0])]
             harmless = [each for each in harmless if each not in risky]
-            labels = (each.forms[0].label for each in risky if each.is_documented)
-            own = (entry.login.sign_up.label, entry.login.request.label)
-            entry.omitted += (f"{e} (it may change the account)" for e in labels if e not in own)
+            labels = [each.forms[0].label for each in risky if each.is_documented]
+            entry.omitted += (
+                f"{e} (it may change the account)" for e in labels if e not in entry.exercised
+            )
         may_write = self._may_write(entry)
-        self._facts.links = sorted(self._networks.links)
-        has_worker = bool(set(self._facts.workers) - {entry.service})
-        trials = OperationTrials(entry, sender, self._networks, has_worker=has_worker)
-        trials.run(harmless, may_write=may_write)
-        is_locked = any(status in NEEDS_LOGIN for _, status in entry.rejected)
-        if is_locked and may_write and not entry.login and isinstance(sender, HttpSender):
+        session = GuessedSession(
+            entry, sender, harmless, self._words, account.scope if account else {}
+        )
+        session.record(may_write=may_write, is_fresh=not self._has_written)
+        self._has_written |= may_write and not all(each.is_read for each in firsts)
+        if entry.is_locked and may_write and not account and isinstance(sender, HttpSender):
             entry.login = login = AccountLogin(sender, harmless).template()
             others = [e for e in entry.rejected if not login or e[0].label != login.request.label]
             entry.rejected = others or entry.rejected
@@ -254,7 +210,7 @@ class StackSurvey:
         for service in (each for each in self._order.own if each in self._addresses):
             if service == entry.service:
                 continue
-            for port in self._open_ports(Entry(service, 0)):
+            for port in open_ports(Entry(service, 0), self._networks):
                 if (service, port) not in self._served:
                     inner = PathProbe(self._sender(Entry(service, port)))
                     self._served[service, port] = served_description(inner)
@@ -271,24 +227,26 @@ class StackSurvey:
                 yield path, api
 
 
-def _without_repeats(entries: Sequence[Entry]) -> list[Entry]:
+def _without_repeats(entries: Sequence[Entry], links: Collection[tuple[str, str]]) -> list[Entry]:
     """Drop the operations that another entry point forwards to this one, and then empty entries."""
     for entry in entries:
-        forwarded = {
-            each.request.method + each.request.path
-            for other in entries
-            if other is not entry
-            for each in other.operations
-            if entry.service in each.reaches and other.service != entry.service
-        }
-        before = entry.operations
-        entry.operations = [e for e in before if e.request.method + e.request.path not in forwarded]
-        entry.rejected = entry.rejected if entry.operations or not before else []
-    ranked = sorted(entries, key=lambda e: -len({n for o in e.operations for n in o.reaches}))
+        proxies = [each for each in entries if (each.service, entry.service) in links]
+        own = entry.exercised - {label for each in proxies for label in each.exercised}
+        # The requests of a session with writes depend on each other.
+        if own != entry.exercised and all(each.startswith("GET ") for each in own):
+            entry.exchanges = [
+                each
+                for each in entry.exchanges
+                if f"{each.request.method} {each.request.target}" in own
+                and not each.request.headers
+            ]
+            entry.exercised = {f"GET {each.request.target}" for each in entry.exchanges}
+            entry.rejected = entry.rejected if entry.exchanges else []
+    ranked = sorted(entries, key=lambda each: all(e.startswith("GET ") for e in each.exercised))
     # A port that only answers 404, such as a debugger's, is of interest only if it is the last.
     notable = [
         each
         for each in ranked
-        if each.operations or any(e in NEEDS_LOGIN or e >= 500 for _, e in each.rejected)
+        if each.exchanges or any(e in NEEDS_LOGIN or e >= 500 for _, e in each.rejected)
     ]
     return notable or [each for each in ranked if each.rejected]
