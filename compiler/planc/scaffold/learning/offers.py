@@ -21,7 +21,7 @@ from planc.scaffold.learning.steps import (
 )
 from planc.scaffold.recording.exchanges import Answer, header
 from planc.scaffold.request_templates import NUMBER, Place, leaves, part_at
-from planc_runtime.plan.page_values import form_field
+from planc_runtime.plan.html_forms import field_value
 
 _MAX_DISTANCE = 2000
 """The most characters between a typed text and the id of its record."""
@@ -90,7 +90,7 @@ class Page:
             case JsonField(place):
                 return part_at(self.json, place)
             case FormField(name):
-                return form_field(self.text, name)
+                return field_value(self.text, name)
             case HeaderPart(name, ""):
                 return header(self.headers, name) or None
             case HeaderPart(name, pattern):
@@ -118,7 +118,7 @@ class Page:
             yield from self._json_offers(value, anchors)
         elif self.text:
             names = [name, *(e for e in _names_near(self.text, value) if e != name)]
-            fields = (e for e in names if e in self.text and form_field(self.text, e) == value)
+            fields = (e for e in names if e in self.text and field_value(self.text, e) == value)
             yield from (Offer(FormField(each), each) for each in fields)
             yield from self._text_offers(value, anchors)
 

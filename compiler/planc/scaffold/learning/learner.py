@@ -1,0 +1,153 @@
+"""The learning of one session's writes against a fresh system, phase by phase."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+
+from planc.scaffold.learning.binding import script_of
+from planc.scaffold.learning.fitting import Fitter
+from planc.scaffold.learning.lessons import Lesson, Write
+from planc.scaffold.learning.read_back_lists import find_listing, listing_of_change
+from planc.scaffold.learning.replay import Refusal, Replayer, Send, Visit
+from planc.scaffold.learning.steps import Step
+from planc.scaffold.learning.write_trials import WriteTrials
+from planc.scaffold.recording.exchanges import Exchange
+from planc.scaffold.request_templates import DISRUPTIVE
+from planc.scaffold.stores.system_stores import SystemStores
+
+Reach = Callable[[Callable[[], object]], frozenset[str]]
+"""Calls a function, and returns the services that received packets meanwhile."""
+_MAX_READS = 12
+_BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
+"""More writes than a scenario sends, and the time for them: with footprints, and without."""
+_RATE_WINDOW = 1.2
+
+
+def sessions_of(exchanges: Sequence[Exchange]) -> list[list[Exchange]]:
+    """Split a recording if several of its ports have logins of their own."""
+    script = script_of(exchanges, [])
+    doors = list(dict.fromkeys(script.steps[each].door for each in script.account))
+    is_shared = any(script.steps[e].door != step.door for step in script.steps if step.door in doors[1:] for e in step.needs)
+    apart = [] if is_shared else doors[1:]
+    rest = [each for each in exchanges if each.door not in apart]
+    return [rest, *([each for each in exchanges if each.door == door] for door in apart)]
+
+
+class Learner:
+    def __init__(
+        self, exchanges: Sequence[Exchange], send: Send, reach: Reach, notes: list[str]
+    ) -> None:
+        self._reach = reach
+        self._replayer = Replayer(script_of(exchanges, notes), send)
+        self._fitter = Fitter(self._replayer)
+        self._fitter.fit(own_passwords=True)
+        # A form may answer a wrong password as it answers the right one.
+        if not self._fitter.writes and any(e.is_made_up for e in self._replayer.script.credentials):
+            again = Fitter(replayer := Replayer(script_of(exchanges, []), send, seed=1))
+            again.fit(own_passwords=False)
+            if again.writes:
+                self._replayer, self._fitter = replayer, again
+        self._script = self._replayer.script
+        self.lesson = Lesson(self._script)
+        self._trials: WriteTrials
+        self._find_reads()
+        self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
+
+    @property
+    def numbers(self) -> list[int]:
+        return self._replayer.used
+
+    def _find_reads(self) -> None:
+        plain = {
+            step.label: step
+            for step in reversed(self._script.steps)
+            if step.is_read
+            and step.index not in self._script.closure(self._script.once)
+            and not self._script.prerequisites(step)
+            and not DISRUPTIVE.search(step.route)
+            and step.answer.status // 100 != 3
+        }
+        for step in sorted(plain.values(), key=lambda each: each.index)[:_MAX_READS]:
+            if (services := self._reached_by(step)) is not None:
+                self.lesson.reads[step.index] = services
+
+    def _reached_by(self, step: Step) -> frozenset[str] | None:
+        """Return the services that a step reaches twice, or None if it fails."""
+        found, refusals = [], []
+        for _ in range(2):
+            visit = self._replayer.session.copy()
+            refusals.append(self._replayer.run(visit, self._script.prerequisites(step)))
+            began = time.monotonic()
+            found.append(self._reach(lambda v=visit: refusals.append(self._replayer.run(v, [step.index]))))
+            self.lesson.has_cookies |= bool(visit.cookies)
+        self.lesson.slowest = max(self.lesson.slowest, time.monotonic() - began)
+        return None if any(refusals) else found[0] & found[1]
+
+    def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
+        self._has_worker = has_worker
+        self._trials = WriteTrials(self._replayer, self._fitter.writes, stores, has_worker=has_worker)
+        self._trials.prepare()
+
+    def send(self, *, is_held: bool) -> None:
+        self._trials.send(is_held=is_held)
+
+    def conclude(self) -> None:
+        lesson, trials = self.lesson, self._trials
+        results = list(trials.conclude())
+        left_out = [*self._fitter.left_out, *trials.left_out]
+        writes = {write.step.index: write for write, _ in results}
+        refusals = self._fill(results)
+        for write, visits in results:
+            step, subject = write.step, self._script.subject(write.step)
+            whole = writes[subject].listing if subject in writes else None
+            if whole and whole.is_whole and subject is not None and not write.is_checked:
+                own = [each.numbers[step.index] for each in visits if step.has_number]
+                subjects = [each.numbers[subject] for each in visits]
+                write.listing = listing_of_change(self._replayer, whole, step, own, subjects)
+            write.reaches = self._reaches[step.index] or frozenset()
+            # A quota may be used up by now, or a new record no longer on the first page.
+            if refusal := refusals.get(step.index) or self._replay(step)[1]:
+                left_out.append((step, f"{refusal} after many writes; raise the limit, if it has one"))
+            elif write.is_checked:
+                lesson.writes.append(write)
+            else:
+                left_out.append((step, "no table and no recorded read shows its effect"))
+        has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
+        lesson.doubts += (
+            f"the end of the work of {each.label}"
+            for each in trials.pending
+            if each.answer.status == 202 or (self._has_worker and not has_update)
+        )
+        lesson.left_out = list(dict.fromkeys((step.label, reason) for step, reason in left_out))
+        lesson.job_seconds = trials.job_seconds
+        self._fitter.drop_constants([e for e in self._script.steps if e.index not in self._script.once])
+
+    def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
+        for _ in range(2):
+            visit = self._replayer.session.copy()
+            refusal = self._replayer.run(visit, [*self._script.prerequisites(step), step.index])
+            # The load of a plan stays below a limit for each second.
+            if not (refusal and refusal.page and refusal.page.status == 429):
+                break
+            time.sleep(_RATE_WINDOW)
+        return visit, refusal
+
+    def _fill(self, results: Sequence[tuple[Write, list[Visit]]]) -> dict[int, Refusal]:
+        """Send each creation many times, and find its list. Return the refusals that this met."""
+        creations = [each for each in results if self._script.subject(each[0].step) is None]
+        reads = [self._script.steps[each] for each in self.lesson.reads]
+        refusals = {}
+        for write, visits in creations:
+            step, needs_list = write.step, bool(reads) and not write.footprint.marks
+            seconds = (_LISTED_SECONDS if needs_list else _BURST_SECONDS) / len(creations)
+            deadline = time.monotonic() + seconds
+            numbers = [each.numbers[step.index] for each in visits]
+            while len(numbers) < _BURST and time.monotonic() < deadline:
+                visit, refusal = self._replay(step)
+                if refusal and (refusal := self._replay(step)[1]):
+                    refusals[step.index] = refusal
+                    break
+                numbers += [visit.numbers[step.index]] if step.index in visit.numbers else []
+            write.listing = find_listing(self._replayer, step, reads, numbers, widens=needs_list)
+        return refusals

@@ -1,0 +1,102 @@
+"""What the replays of a recording have shown."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from planc.scaffold.learning.steps import Script, Step
+from planc.scaffold.request_templates import Place
+from planc.scaffold.stores.footprints import Footprint
+
+
+@dataclass(frozen=True)
+class State:
+    """The value of a field of a record."""
+
+    place: Place
+    value: object
+    """None stands for any value."""
+
+
+@dataclass(frozen=True)
+class ReadBack:
+    """A read that shows the effect of each replay of a write."""
+
+    step: Step
+    number_of: int | None
+    """The step whose number the response contains. The status of a job has none."""
+    states: tuple[State, ...] = ()
+    """What else it shows."""
+    is_removed: bool = False
+    """Whether the write makes it stop showing that."""
+    absent_status: int = 404
+    is_late: bool = False
+    """Whether the states were seen to come after the response, as the result of a job does."""
+
+
+@dataclass(frozen=True)
+class Listing:
+    """A read without a key that lists the records of a write."""
+
+    step: Step
+    number_of: int
+    query: str = ""
+    """What makes it return more rows."""
+    column: Place | None = None
+    """Where the JSON has the rows' texts, without the index. It is None for other lists."""
+    row: str = ""
+    """The text of one row, with `NUMBER`."""
+    is_whole: bool = False
+    shows_latest: bool = False
+    """Whether it shows a new record without `query`, however many there are."""
+    is_removed: bool = False
+
+
+@dataclass(frozen=True)
+class Acknowledgement:
+    """What tells a success from a failure that has a successful status."""
+
+    redirect: int = 0
+    location: str = ""
+    """The start that all redirects have in common."""
+    is_whole_location: bool = False
+    flag: str = ""
+    """A field of the JSON that is true."""
+
+
+@dataclass
+class Write:
+    step: Step
+    acknowledgement: Acknowledgement
+    footprint: Footprint = field(default_factory=Footprint)
+    reads: list[ReadBack] = field(default_factory=list)
+    listing: Listing | None = None
+    reaches: frozenset[str] = frozenset()
+    """The services that received packets when it was sent."""
+
+    @property
+    def is_checked(self) -> bool:
+        return bool(self.footprint.marks or self.reads or (self.listing and self.listing.is_whole))
+
+    @property
+    def is_late(self) -> bool:
+        return any(each.is_late for each in (*self.footprint.marks, *self.reads))
+
+
+@dataclass
+class Lesson:
+    """The result for the requests of one session."""
+
+    script: Script
+    writes: list[Write] = field(default_factory=list)
+    """Those whose effect can be checked."""
+    reads: dict[int, frozenset[str]] = field(default_factory=dict)
+    """The reads that need no write, each with the services that it reaches."""
+    left_out: list[tuple[str, str]] = field(default_factory=list)
+    """The label of each other write, with the reason."""
+    doubts: list[str] = field(default_factory=list)
+    """What a healthy application would probably have shown, and this one did not."""
+    has_cookies: bool = False
+    slowest: float = 0.0
+    """The longest time that a write took, in seconds."""
+    job_seconds: float = 0.0
