@@ -15,21 +15,14 @@ from planc.scaffold.api_discovery import (
 )
 from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
 from planc.scaffold.request_templates import Request
-from planc.scaffold.stack_facts import (
-    HEALTH,
-    MAX_ENTRIES,
-    MAX_READS,
-    MAX_WRITES,
-    Entry,
-    Operation,
-    StackFacts,
-    long_running,
-)
+from planc.scaffold.recording.exchanges import Door
+from planc.scaffold.stack_facts import HEALTH, AssumedApi, StackFacts, long_running
+from planc.scaffold.survey.entries import MAX_ENTRIES, MAX_READS, MAX_WRITES
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.compose.service_links import service_links
 from planc_vocabulary.compose.stack import Stack, StackService
 
-_NO_ERROR, _NO_SERVER_ERROR = range(200, 400), range(200, 500)
+_NO_ERROR, _NO_SERVER_ERROR = 400, 500
 _ONE_SHOT_WORDS = re.compile(
     r"migrat\w*|seed(er|s)?|init(db)?|setup|bootstrap|flyway|liquibase|alembic|create\w*|schema"
     r"|fixtures?|loaddata|collectstatic|psql|chown"
@@ -47,9 +40,9 @@ def file_facts(root: Path, stack: Stack) -> StackFacts:
     services = long_running(stack, facts.jobs)
     facts.links = declared_links(stack, services)
     facts.lasting = {server for _, server in facts.links}
-    entries = [_documented(api) for api in discover_apis(root, stack, services, facts.notes)]
-    entries = [each for each in entries if each.operations] or list(_published(stack, services))
-    facts.entries = entries[:MAX_ENTRIES]
+    apis = [_documented(api) for api in discover_apis(root, stack, services, facts.notes)]
+    apis = [each for each in apis if each.requests] or list(_published(stack, services))
+    facts.assumed = apis[:MAX_ENTRIES]
     return facts
 
 
@@ -62,34 +55,33 @@ def declared_links(stack: Stack, services: Sequence[str]) -> list[tuple[str, str
     ]
 
 
-def _documented(api: ServedApi) -> Entry:
+def _documented(api: ServedApi) -> AssumedApi:
     usable = [each for each in api.requests if each.is_harmless and not each.is_removal]
     usable.sort(key=lambda each: (each.guesses_key, bool(HEALTH.search(each.path))))
     writes = [each for each in usable if not each.is_read][:MAX_WRITES]
     kept = writes + [each for each in usable if each.is_read][:MAX_READS]
-    entry = Entry(api.service, api.port, source=api.path)
+    found = AssumedApi(Door(api.service, api.port), api.path, [])
     for each in kept:
         # A healthy service may reject any value that planc had to guess.
         is_guess = not each.is_read or each.guesses_key or each.is_secured or "?" in each.path
-        statuses = _NO_SERVER_ERROR if is_guess else _NO_ERROR
-        entry.operations.append(Operation(with_varied_bodies(each)[0], statuses))
-    entry.omitted = [each.label for each in api.requests if each not in kept]
-    return entry
+        limit = _NO_SERVER_ERROR if is_guess else _NO_ERROR
+        found.requests.append((with_varied_bodies(each)[0], limit))
+    found.omitted = [each.label for each in api.requests if each not in kept]
+    return found
 
 
-def _published(stack: Stack, services: Sequence[str]) -> Iterator[Entry]:
+def _published(stack: Stack, services: Sequence[str]) -> Iterator[AssumedApi]:
     services = [each for each in services if not is_database(stack.services[each])]
     for entry in published_entries(stack, services):
         checked = health_paths(stack.services[entry.service])[:1]
         is_routed = bool(stack.proxies) and any(e.port == entry.port for e in stack.routes)
         if entry.port and (is_routed or checked or WELL_KNOWN_NAMES.get(entry.port) == "http"):
             paths = {entry.prefix or "/": _NO_SERVER_ERROR} | dict.fromkeys(checked, _NO_ERROR)
-            entry.source = "its published port"
-            entry.operations = [
-                Operation(Request(operation_name("", "get", path), "GET", path), statuses)
-                for path, statuses in paths.items()
+            requests = [
+                (Request(operation_name("", "get", path), "GET", path), limit)
+                for path, limit in paths.items()
             ]
-            yield entry
+            yield AssumedApi(entry.door, "its published port", requests)
 
 
 def _last_command(arguments: Sequence[str]) -> list[str]:

@@ -22,7 +22,7 @@ _ESCAPES |= {NUMBER: "{n}", DIGITS: f"{{{DIGITS_BASE} + int(n)}}", KEY: "{id}"}
 
 
 def selector(place: Place) -> str:
-    return "".join(f".{e}" if _key(str(e)) == e else f"[{literal(e)}]" for e in place)
+    return "".join(f".{e}" if field_name(str(e)) == e else f"[{literal(e)}]" for e in place)
 
 
 def signature(request: Request) -> str:
@@ -61,7 +61,7 @@ def literal(value: Any) -> str:
         case str():
             return '"' + "".join(map(_escaped, value)) + '"'
         case Mapping():
-            fields = (f"{_key(name)}: {literal(each)}" for name, each in value.items())
+            fields = (f"{field_name(name)}: {literal(each)}" for name, each in value.items())
             return f"{{ {', '.join(fields)} }}" if value else "{}"
         case list():
             return f"[{', '.join(map(literal, value))}]"
@@ -70,7 +70,7 @@ def literal(value: Any) -> str:
     return str(value)
 
 
-def _key(name: str) -> str:
+def field_name(name: str) -> str:
     return name if re.fullmatch(r"[A-Za-z][A-Za-z0-9_]*", name) else literal(name)
 
 

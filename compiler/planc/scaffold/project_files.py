@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -18,7 +18,12 @@ from planc.scaffold.compose_files import use_statement
 from planc.scaffold.exiting_services import doubts_about, is_tool
 from planc.scaffold.file_facts import declared_links, file_facts
 from planc.scaffold.stack_facts import StackFacts, long_running
-from planc.scaffold.stack_observer import NotObserved, observe
+from planc.scaffold.stack_observer import StackObserver
+from planc.scaffold.stack_session import NotObserved, StackSessions
+from planc.scaffold.plan_trial import tried_plan
+from planc.scaffold.recording.exchanges import Recording
+from planc.scaffold.survey.entries import Guesses
+from typing import TypeVar
 from planc.scaffold.stack_plan import StackPlan
 from planc.source import SourceFile
 from planc_vocabulary.compose.host_access import KINDS, allowed_access, refused_accesses
@@ -26,6 +31,7 @@ from planc_vocabulary.compose.loader import Selection, load_stack, read_file
 from planc_vocabulary.compose.stack import Stack, plan_name
 from planc_vocabulary.system_calls.paths import relative_path
 
+_Result = TypeVar("_Result")
 _PLAN = "stack.plan"
 _CONFIG = """\
 # Folders, relative to this file, and the default backend of `planc run`.
@@ -112,18 +118,17 @@ def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
     return stack
 
 
-def _observe_without_tools(
-    root: Path, project: StackProject, observer: RunObserver
-) -> tuple[Stack, StackFacts]:
-    """Survey a stack, and leave out the services that nothing needs if their exit prevents that."""
+def _without_tools(
+    sessions: StackSessions, project: StackProject, start: Callable[[StackObserver], _Result]
+) -> _Result:
+    """Start a stack, and leave out the services that nothing needs if their exit prevents that."""
     assert project.plan is not None
-    stack, jobs = project.plan.stack, project.plan.facts.jobs
-    doubts: list[str] = []
     while True:
+        stack, facts = project.plan.stack, project.plan.facts
         try:
-            facts = observe(root, project.config, project.use, stack, jobs, observer)
+            return start(StackObserver(sessions, project.use, stack, facts.jobs))
         except NotObserved as error:
-            services = long_running(stack, jobs)
+            services = long_running(stack, facts.jobs)
             needed = {server for _, server in declared_links(stack, services)}
             exits = {
                 name: status
@@ -136,36 +141,49 @@ def _observe_without_tools(
                 project.left_out[name] = (
                     f"{name} is left out, because it exited with status {status}"
                 )
-                doubts += doubts_about(stack.services[name])
-            stack = _remainder(root, project, stack)
-        else:
-            facts.doubts += doubts
-            return stack, facts
+            doubts = [each for name in exits for each in doubts_about(stack.services[name])]
+            facts = StackFacts(jobs=facts.jobs, doubts=[*facts.doubts, *doubts])
+            project.plan = StackPlan(_remainder(sessions.root, project, stack), facts)
 
 
 def observe_project(
-    root: Path, project: StackProject, observer: RunObserver, missing: Mapping[str, str]
+    sessions: StackSessions,
+    project: StackProject,
+    missing: Mapping[str, str],
+    record: Callable[[StackObserver], Recording] | None,
+    announce: Callable[[str], None],
 ) -> None:
-    """Start the stack, and replace the plan by one for what it does. Raises NotObserved.
+    """Replace the plan by one that is learned from a recording, or else from guessed requests.
 
     `missing` are the capabilities that the engine lacks, which also limit the plan from the files.
+    Raises NotObserved.
     """
     assert project.plan is not None
     if missing:
         guessed = replace(project.plan.facts, missing=dict(missing))
-        _set_plan(root, project, StackPlan(project.plan.stack, guessed))
+        _set_plan(sessions.root, project, StackPlan(project.plan.stack, guessed))
     observed = replace(project, left_out=dict(project.left_out))
-    stack, facts = _observe_without_tools(root, observed, observer)
-    facts.missing = dict(missing)
+    guesses = Guesses() if record else _without_tools(sessions, observed, StackObserver.guess)
+    guessed_exchanges = [each for entry in guesses.entries for each in entry.exchanges]
+    recording = (
+        _without_tools(sessions, observed, record)
+        if record
+        else Recording("its guesses", guessed_exchanges, guesses.notes)
+    )
+    announce(f"replaying {recording.source} on a fresh stack, to see where the writes land")
+    facts = _without_tools(sessions, observed, lambda e: e.learn(recording.exchanges, missing))
+    assert observed.plan is not None
+    stack = observed.plan.stack
+    facts.entries, facts.notes = guesses.entries, [*recording.notes, *facts.notes]
+    facts.doubts += observed.plan.facts.doubts
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}
-        facts.notes.append(
-            "no service connected to another, so the dependencies come from the files; "
-            "a run is inconclusive unless an operation uses them"
-        )
-    _set_plan(root, observed, StackPlan(stack, facts))
+        facts.notes.append("no service connected to another, so the dependencies come from the files")
+    _set_plan(sessions.root, observed, StackPlan(stack, facts))
     if observed.errors:
         raise NotObserved(f"its plan does not compile: {next(iter(observed.errors)).message}")
+    announce("running the plan without faults on a fresh stack")
+    _set_plan(sessions.root, observed, tried_plan(sessions, observed.use, stack, facts))
     project.plan, project.files, project.left_out = observed.plan, observed.files, observed.left_out
 
 

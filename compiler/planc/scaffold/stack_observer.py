@@ -1,125 +1,100 @@
-"""Runner of the one scenario in which `planc init` starts a stack and surveys it."""
+"""The scenarios in which `planc init` guesses a stack's requests, and learns from a recording."""
 
 from __future__ import annotations
 
-import os
-import shutil
-from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path, PurePath
 
-from planc.config import Config
-from planc.emit.module_renderer import emit
-from planc.pipeline.build import Build
-from planc.pipeline.lint_driver import EditedInputs
-from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
-from planc.runner.report_dir import scratch_dir
-from planc.runner.request import RunRequest
-from planc.scaffold import survey_exchange
 from planc.scaffold.api_discovery import health_paths, is_database, published_entries, served_files
 from planc.scaffold.exiting_services import doubts_about
+from planc.scaffold.learning import session_steps
+from planc.scaffold.learning.session_steps import LearningOrder
 from planc.scaffold.plan_syntax import literal
+from planc.scaffold.recording.exchanges import Exchange
 from planc.scaffold.stack_facts import StackFacts, long_running
-from planc.scaffold.stack_plan import StackNames
-from planc.scaffold.survey.stack_survey import SurveyOrder, conclude, survey
-from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.compose.stack import Stack, StackService, plan_name
-from planc_vocabulary.system_calls.paths import relative_path
+from planc.scaffold.stack_names import StackNames
+from planc.scaffold.stack_session import StackSessions
+from planc.scaffold.survey.entries import Guesses
+from planc.scaffold.survey.stack_survey import SurveyOrder, survey
+from planc.vocabulary.faults import FAULTS
+from planc_vocabulary.compose.stack import Stack, StackService
 
 _TIMEOUT = "30min"
-"""The survey bounds its own time for each entry point."""
+"""The steps bound their own time."""
 
 
-class NotObserved(Exception):
-    """The stack did not start, or the survey did not finish."""
+@dataclass(frozen=True)
+class StackObserver:
+    """Each method starts the stack and removes it. They raise NotObserved or KeyboardInterrupt."""
 
-    def __init__(self, reason: str, exits: Mapping[str, int | None] | None = None) -> None:
-        super().__init__(reason)
-        self.exits = exits or {}
-        """The last exit status of each service that exited by itself."""
+    sessions: StackSessions
+    use: str
+    stack: Stack
+    jobs: Sequence[str]
 
+    @property
+    def declarations(self) -> str:
+        names, stack = StackNames(self.stack), self.stack
+        lines = [names.aliased(self.use), *(f"extend {names.group(e)} {{ job }}" for e in self.jobs)]
+        for name in long_running(stack, self.jobs):
+            if stack.services[name].settings.get("restart", "no") == "no":
+                # A request that a service does not expect may crash it.
+                lines.append(f"extend {names.group(name)} {{ restart on-failure }}")
+        return "\n".join(lines)
 
-def observe(
-    root: Path, config: Config, use: str, stack: Stack, jobs: Sequence[str], observer: RunObserver
-) -> StackFacts:
-    """Start a stack, survey it and remove it. Raises NotObserved or KeyboardInterrupt."""
-    notes: list[str] = []
-    order = _order(root, stack, jobs, notes)
-    # The message of a failure names logs, which must outlast this command.
-    reports = root / ".planc" / "survey"
-    shutil.rmtree(reports, ignore_errors=True)
-    # The scratch folder is inside the project, because a module finds the project from its path.
-    with scratch_dir(root / ".planc", "init-") as scratch:
-        exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
-        exchange.write_bytes(survey_exchange.dumps(order))
-        path = f"{config.plans}/survey.plan"
-        text = "\n".join(_plan(use, stack, order, jobs, survey_exchange.session_path(exchange)))
-        build = Build(EditedInputs(str(root), {path: text}), None, config)
-        if (model := build.model(path)) is None:
-            raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
-        placed = partial(build.place, relative_path(module, root))
-        module.write_text(emit(model, placed).text, encoding="utf-8")
-        request = RunRequest(
-            root=root,
-            modules=[module],
-            reports=reports,
-            backend="docker",
-            render_reports=False,
-            isolated=True,
-            exchanged=[exchange],
-            pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
-        )
-        session = PytestSession(request, observer)
-        with on_stop_signal(session.stop):
-            result = session.run()
-        if result.interrupted:
-            raise KeyboardInterrupt
-        facts = survey_exchange.loads(exchange.read_bytes())
-    if not isinstance(facts, StackFacts):
-        reasons = [each.because for each in result.outcomes] or [result.progress.error]
-        summaries = [reports / each.folder / "summary.json" for each in result.outcomes]
-        exits = dict(pair for each in summaries if each.is_file() for pair in _exits(each, order))
-        raise NotObserved(reasons[0] or "pytest could not run", exits)
-    shutil.rmtree(reports, ignore_errors=True)
-    facts.notes += notes
-    facts.doubts += (each for name in facts.jobs for each in doubts_about(stack.services[name]))
-    facts.jobs = [*jobs, *facts.jobs]
-    if not order.may_write:
-        facts.notes.append("no write was tried, because the stack uses an external volume")
-    return facts
+    def guess(self) -> Guesses:
+        notes: list[str] = []
+        order = _order(self.sessions.root, self.stack, self.jobs, notes)
+        result = self.sessions.run(lambda file: self._plan([self._step(survey, file)]), order)
+        if not isinstance(guesses := result.answer, Guesses):
+            raise result.error(self.stack)
+        guesses.notes += notes
+        if not order.may_write:
+            guesses.notes.append("no write was tried, because the stack uses an external volume")
+        return guesses
 
+    def learn(self, exchanges: Iterable[Exchange], missing: Mapping[str, str]) -> StackFacts:
+        """`missing` are the capabilities that the engine lacks."""
+        stack, services = self.stack, _services(self.stack, self.jobs)
+        published = {each.service for each in published_entries(stack, services)}
+        order = LearningOrder(self.sessions.root, stack.files, services, published, [*exchanges])
+        names = StackNames(stack)
+        workers = names.unique("workers")
+        held = [] if FAULTS["pause"].capability in missing else services
 
-def _exits(file: Path, order: SurveyOrder) -> Iterator[tuple[str, int | None]]:
-    summary = ScenarioSummary.model_validate_json(file.read_bytes())
-    services = {each.name: each.service.rpartition(".")[2] for each in summary.nodes}
-    for name in order.services:
-        yield from (
-            (name, e.status) for e in summary.exits if services.get(e.node) == plan_name(name)
-        )
+        def plan(file: PurePath) -> str:
+            steps = [f"let {workers} = {self._step(session_steps.begin, file)}"]
+            steps += (f"when {literal(e)} in {workers} {{ pause {names.group(e)} }}" for e in held)
+            steps += [self._step(session_steps.write, file), "heal"]
+            return self._plan([*steps, self._step(session_steps.conclude, file)])
+
+        result = self.sessions.run(plan, order)
+        if not isinstance(facts := result.answer, StackFacts):
+            raise result.error(stack)
+        self.sessions.forget()
+        facts.doubts += (each for name in facts.jobs for each in doubts_about(stack.services[name]))
+        facts.jobs, facts.missing = [*self.jobs, *facts.jobs], dict(missing)
+        return facts
+
+    def _step(self, function: Callable[..., object], file: PurePath) -> str:
+        names = StackNames(self.stack)
+        groups = "".join(f", nodes({names.group(e)})" for e in _services(self.stack, self.jobs))
+        return f'python "{function.__module__}:{function.__name__}"({literal(str(file))}{groups})'
+
+    def _plan(self, steps: Sequence[str]) -> str:
+        head = ['scenario "the stack is observed" {', f"timeout {_TIMEOUT}", "mortal"]
+        return "\n".join(['plan "Survey"', self.declarations, *head, *steps, "}"])
 
 
-def _plan(
-    use: str, stack: Stack, order: SurveyOrder, jobs: Sequence[str], exchange: PurePath
-) -> Iterator[str]:
-    names = StackNames(stack)
-    yield from ('plan "Survey"', names.aliased(use))
-    yield from (f"extend {names.group(each)} {{ job }}" for each in jobs)
-    for name in order.services:
-        settings = stack.services[name].settings
-        if settings.get("restart", "no") == "no":
-            # The survey's guesses may crash a service.
-            yield f"extend {names.group(name)} {{ restart on-failure }}"
-    groups = "".join(f", nodes({names.group(each)})" for each in order.services)
-    yield from ('scenario "the stack is observed" {', f"timeout {_TIMEOUT}", "mortal")
-    for step in (survey, conclude):
-        yield f'python "{step.__module__}:{step.__name__}"({literal(str(exchange))}{groups})'
-    yield "}"
+def _services(stack: Stack, jobs: Sequence[str]) -> list[str]:
+    """Return the long-running services, with the owners of networks first."""
+    return sorted(long_running(stack, jobs), key=lambda each: stack.network_owner(each) != each)
 
 
 def _order(root: Path, stack: Stack, jobs: Sequence[str], notes: list[str]) -> SurveyOrder:
-    services = [stack.services[name] for name in long_running(stack, jobs)]
-    services.sort(key=lambda each: stack.network_owner(each.name) != each.name)
-    names = [each.name for each in services]
+    names = _services(stack, jobs)
+    services = [stack.services[each] for each in names]
     folders = {each.name: list(_source_folders(root, each)) for each in services}
     own = [
         each.name

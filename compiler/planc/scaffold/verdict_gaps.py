@@ -4,42 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from planc.scaffold.printing.draft import Draft
 from planc.scaffold.request_templates import KEY, Request
-from planc.scaffold.stack_facts import HEALTH, Entry, Operation, StackFacts
+from planc.scaffold.stack_facts import StackFacts
+
+NO_WRITE = "a checked write (record one with `planc init --record`)"
+_ADVICE = "(not seen by planc init: fix that and generate the plan again)"
 
 
-def verdict_gaps(facts: StackFacts) -> list[str]:
-    """Return what a run would have to reach in order to pass, each as a phrase."""
-    return list(dict.fromkeys(_gaps(facts)))
+def verdict_gaps(facts: StackFacts, draft: Draft) -> list[str]:
+    """Return what a run would have to reach in order to pass, each as a phrase with its remedy."""
+    gaps = [f"{each} {_ADVICE}" for each in dict.fromkeys(_gaps(facts, draft))]
+    return gaps if draft.checks else [NO_WRITE, *gaps]
 
 
-def _gaps(facts: StackFacts) -> Iterator[str]:
-    entries = facts.entries
-    operations = [each for entry in entries for each in entry.operations]
-    rejected = [each for entry in entries for each in entry.rejected]
-    writes = [request for request, _ in rejected if not request.is_read]
-    if not operations:
-        yield "a successful request"
-    elif all(_is_trivial(each, entry) for entry in entries for each in entry.operations):
-        yield "a successful request other than a health check"
-    elif writes and all(each.request.is_read for each in operations):
-        yield f"a successful write, such as {writes[0].label}"
+def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
+    rejected = [each for entry in facts.entries for each in entry.rejected]
     if broken := [each.label for each, status in rejected if status >= 500 and _is_valid(each)]:
         yield f"an answer without a server error to {', '.join(broken)}"
-    yield from facts.doubts
-    yield from (each for entry in entries for each in entry.doubts)
-    if facts.workers and not any(each.completion for each in operations):
-        pending = (each for each in operations if each.stays_pending and not each.has_update)
-        yield from (f"the end of the work of {each.request.label}" for each in pending)
-
-
-def _is_trivial(operation: Operation, entry: Entry) -> bool:
-    request = operation.request
-    if request.is_read and request.path.rstrip("/") == entry.prefix:
-        # A start page may be the whole application.
-        is_static = operation.reaches <= {entry.service}
-        return 404 in operation.statuses or (is_static and bool(entry.rejected))
-    return request.is_read and bool(HEALTH.search(request.path))
+    for each in (facts, *facts.entries, *facts.lessons):
+        yield from each.doubts
+    failed = (each.write.step.label for each in draft.checks if each.failure)
+    yield from (f"the checks of {each} passing without faults" for each in failed)
 
 
 def _is_valid(request: Request) -> bool:

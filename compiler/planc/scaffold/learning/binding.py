@@ -16,7 +16,7 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote
 
 from planc.scaffold.learning.bodies import CONTENT_TYPES, decoded
-from planc.scaffold.learning.credentials import LOGIN, PASSWORD, SECRET, Credentials
+from planc.scaffold.learning.credentials import LOGIN, LONG, PASSWORD, SECRET, Credentials
 from planc.scaffold.learning.nouns import ID, field_noun, path_noun
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.origins import EarlierSteps, Use
@@ -55,6 +55,7 @@ _CHOICE = re.compile(
 """Fields in which a server may store any word, but acts only on those that it knows."""
 _EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations|count)")
 """Fields in which a large number may keep a worker busy for days."""
+_USER = re.compile("(?i)user|login|name|mail|ident|^id$")
 _REPEATED = (307, 308)
 _MAX_STEPS = 2000
 
@@ -112,6 +113,7 @@ class _Binder:
 
     def finish(self) -> Script:
         script = self._script
+        self._hide_copies()
         fold_repetitions(script)
         for step in script.steps:
             for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
@@ -123,6 +125,16 @@ class _Binder:
                 slot.options = [Fixed(slot.recorded)]
         script.credentials = list(self._credentials.found.values())
         return script
+
+    def _hide_copies(self) -> None:
+        """Treat a secret as one wherever it is, as in a field that confirms a password."""
+        for step in self._script.steps:
+            own = {each.origin for each in step.slots}
+            for slot in step.slots:
+                secret = self._credentials.found.get(slot.recorded)
+                is_copy = secret in own and not _USER.search(slot.name)
+                if secret and (is_copy or len(secret.recorded) >= LONG) and secret not in slot.options:
+                    slot.options = [*(e for e in slot.options if isinstance(e, Given)), secret]
 
     def _path(self, method: str, path: str) -> list[str | Slot]:
         if method == GRPC:

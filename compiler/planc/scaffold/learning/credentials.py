@@ -17,7 +17,7 @@ SECRET = re.compile(
 )
 LOGIN = re.compile(r"(?i)log[_-]?in|sign[_-]?in|/authorize")
 _WEB_TOKEN = re.compile(r"eyJ[\w-]+\.[\w-]+\.[\w-]*")
-_LONG = 8
+LONG = 8
 """A shorter secret, such as `admin`, may equal an ordinary value by accident."""
 
 
@@ -26,12 +26,12 @@ class Credentials:
 
     def __init__(self, cookies: Iterable[str]) -> None:
         self.found: dict[str, Credential] = {}
-        self._cookies = {each for each in cookies if len(each) >= 2 * _LONG}
+        self._cookies = {each for each in cookies if len(each) >= 2 * LONG}
 
     def is_secret(self, name: str, value: object) -> bool:
         if not isinstance(value, str) or value.lower() in ("", "on", "true", "false", "0", "1"):
             return False
-        is_known = value in self._cookies or (len(value) >= _LONG and value in self.found)
+        is_known = value in self._cookies or (len(value) >= LONG and value in self.found)
         return is_known or bool(SECRET.search(name) or _WEB_TOKEN.search(value))
 
     def credential(self, name: str, value: str) -> Credential:

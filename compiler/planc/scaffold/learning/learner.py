@@ -44,7 +44,7 @@ class Learner:
         self._fitter.fit(own_passwords=True)
         # A form may answer a wrong password as it answers the right one.
         if not self._fitter.writes and any(e.is_made_up for e in self._replayer.script.credentials):
-            again = Fitter(replayer := Replayer(script_of(exchanges, []), send, seed=1))
+            again = Fitter(replayer := Replayer(script_of(exchanges, []), send))
             again.fit(own_passwords=False)
             if again.writes:
                 self._replayer, self._fitter = replayer, again

@@ -64,7 +64,7 @@ class Acknowledgement:
     """A field of the JSON that is true."""
 
 
-@dataclass
+@dataclass(eq=False)
 class Write:
     step: Step
     acknowledgement: Acknowledgement
@@ -73,6 +73,8 @@ class Write:
     listing: Listing | None = None
     reaches: frozenset[str] = frozenset()
     """The services that received packets when it was sent."""
+    failed: dict[str, str] = field(default_factory=dict)
+    """The claims of the checks that failed without faults, each with what was measured."""
 
     @property
     def is_checked(self) -> bool:

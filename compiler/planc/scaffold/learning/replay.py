@@ -70,15 +70,15 @@ class Refusal:
 
 
 class Replayer:
-    def __init__(self, script: Script, send: Send, session: Visit | None = None) -> None:
+    def __init__(self, script: Script, send: Send) -> None:
         self.script, self._send = script, send
-        self.session = session or Visit()
+        self.session = Visit()
         self.used: list[int] = []
         """The numbers of all requests so far."""
         self.values: dict[Slot, set[str]] = {}
         """What each slot has sent."""
         # Without an order, a list that is sorted by its texts cannot pass for one by age.
-        self._random = random.Random(id(self) if session else 0)
+        self._random = random.Random()
 
     def number(self) -> int:
         while (number := self._random.choice(_NUMBERS)) in self.used:

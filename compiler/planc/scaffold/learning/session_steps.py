@@ -38,7 +38,6 @@ class LearningOrder:
     """The long-running services, with the owners of networks first."""
     published: set[str]
     exchanges: list[Exchange]
-    notes: list[str] = field(default_factory=list)
 
 
 class _Learning:
@@ -116,7 +115,7 @@ _RUNNING: dict[str, _Learning] = {}
 def begin(order_file: str, *groups: Any) -> list[str]:
     """Fit the recording and prepare its writes. Return the workers."""
     _RUNNING[order_file] = learning = _Learning(pickle.loads(Path(order_file).read_bytes()), groups)
-    return ["", *learning.workers]
+    return learning.workers
 
 
 def write(order_file: str, *_: Any) -> bool:

@@ -86,7 +86,7 @@ class HttpSender:
             encoded = quote(path, safe=_PATH_SYNTAX)
             sent = SentRequest(method, encoded, tuple(headers.items()), (body or "").encode())
             try:
-                answer = self._exchange(sent)
+                answer = self.exchange(sent)
                 location = header(answer.headers, "location")
                 target = urlsplit(urljoin(f"http://{self.door.host}{path}", location))
             except (OSError, ValueError, http.client.HTTPException):
@@ -115,7 +115,7 @@ class HttpSender:
             exchanges=tuple(exchanges),
         )
 
-    def _exchange(self, request: SentRequest) -> Answer:
+    def exchange(self, request: SentRequest) -> Answer:
         end = min(time.monotonic() + TIMEOUT, self.deadline)
         if (seconds := end - time.monotonic()) <= 0:
             raise TimeoutError

@@ -6,6 +6,7 @@ in TIME_WAIT.
 
 from __future__ import annotations
 
+from typing import Any
 import contextlib
 import ipaddress
 import os
@@ -26,6 +27,16 @@ class RunningNode:
     addresses: tuple[str, ...]
     pid: int | None
     """None while it restarts."""
+
+
+def running_nodes(services: Sequence[str], groups: Sequence[Any]) -> list[RunningNode]:
+    """`groups` are the nodes of each service, as a `python` step gets them."""
+    return [
+        RunningNode(name, tuple(filter(None, (e.placement.address, e.placement.address6))), e.pid)
+        for name, group in zip(services, groups, strict=True)
+        for e in group
+        if e.pid or e.restarts
+    ]
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,8 @@ from planc.scaffold.survey.http_sender import TIMEOUT, HttpSender
 from planc.scaffold.survey.node_networks import NodeNetworks
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 
+STARTS_WITHIN = 60.0
+"""The seconds in which a published port must open."""
 _POLL_SECONDS = 0.25
 _STARTING = (502, 503, 504)
 

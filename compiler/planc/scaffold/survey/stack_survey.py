@@ -18,8 +18,8 @@ from planc.scaffold.survey.api_descriptions import api_through, served_descripti
 from planc.scaffold.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
 from planc.scaffold.survey.guessed_session import GuessedSession
 from planc.scaffold.survey.http_sender import HttpSender, Sender
-from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
-from planc.scaffold.survey.open_doors import open_ports, responding
+from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode, running_nodes
+from planc.scaffold.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.scaffold.survey.path_search import Candidate, PathProbe, described, search_paths
 from planc.scaffold.survey.plain_words import PlainWords
 from planc.scaffold.survey.source_hints import read_source_hints
@@ -29,8 +29,8 @@ from planc_vocabulary.json_schema import Document
 _SECONDS_PER_ENTRY = 240.0
 """The time after which a sender gives up. The trials end sooner by themselves."""
 _MAX_SURVEYED = 6
-_STARTS_WITHIN, _MAY_START_WITHIN = 60.0, 10.0
-"""Seconds for a published port, and for a service that may never open one."""
+_MAY_START_WITHIN = 10.0
+"""Seconds for a service that may never open a port."""
 
 
 @dataclass(frozen=True)
@@ -54,12 +54,7 @@ class SurveyOrder:
 def survey(order_file: str, *groups: Any) -> bool:
     """Survey the stack, and replace the pickled order with the pickled `Guesses`."""
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
-    nodes = [
-        RunningNode(name, tuple(filter(None, (e.placement.address, e.placement.address6))), e.pid)
-        for name, group in zip(order.services, groups, strict=True)
-        for e in group
-        if e.pid or e.restarts
-    ]
+    nodes = running_nodes(order.services, groups)
     with closing(NodeNetworks(nodes)) as networks:
         guesses = StackSurvey(order, nodes, networks).guesses()
     Path(order_file).write_bytes(pickle.dumps(guesses))
@@ -81,7 +76,7 @@ class StackSurvey:
         self._served: dict[tuple[str, int], tuple[str, Document] | None] = {}
 
     def guesses(self) -> Guesses:
-        entries = self._explored(self._order.entries, _STARTS_WITHIN)
+        entries = self._explored(self._order.entries, STARTS_WITHIN)
         if not any(each.exchanges or each.rejected for each in entries):
             tried = {each.service for each in entries}
             inner = [Entry(each, 0) for each in self._order.own if each not in tried]

@@ -1,0 +1,62 @@
+"""Printer of the load, the probes and the checks of a lesson."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc.scaffold.learning.lessons import Lesson
+from planc.scaffold.learning.steps import Step
+from planc.scaffold.printing.check_printer import CheckPrinter, Readers
+from planc.scaffold.printing.draft import Draft, Probe, Workload
+from planc.scaffold.printing.session_printer import SessionPrinter
+from planc.scaffold.recording.exchanges import Door
+from planc.scaffold.stack_facts import HEALTH
+from planc.scaffold.stack_names import StackNames
+from planc_vocabulary.compose.stack import plan_name
+
+THINK_SECONDS = 0.3
+_CLIENTS, _CLIENTS_WITH_FLOWS = 3, 8
+_MAX_READS = 4
+
+
+def add_lesson(
+    draft: Draft, lesson: Lesson, names: StackNames, readers: Readers, *, has_worker: bool
+) -> None:
+    script, reads = lesson.script, list(_reads(lesson))
+    session = SessionPrinter(lesson, reads, names, draft)
+    weights: dict[Door, dict[str, int]] = {}
+    slow: set[Door] = set()
+    # A change is probed only if it starts a job, because its flow takes a second.
+    probed = [e for e in lesson.writes if script.subject(e.step) is None or e.is_late]
+    for write in lesson.writes:
+        step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
+        draft.checks += checks.checks()
+        name, count = session.flow(write, f"{session.operation(step)}_flow", checks.cache_fill())
+        weights.setdefault(step.door, {})[name] = 2
+        slow |= {step.door} if script.prerequisites(step) else set()
+        if write in (probed or lesson.writes[:1]):
+            if listed := checks.list_probe():
+                name, count = session.flow(write, f"{session.operation(step)}_and_list", [], listed)
+            call = session.client(step.door).call(name, ", ".join(["unique_number()"] * count))
+            draft.probes.append(Probe(call, lesson, step.index))
+    for step in reads:
+        weights.setdefault(step.door, {})[name := session.operation(step)] = 1
+        draft.probes.append(Probe(session.client(step.door).call(name), lesson, step.index))
+    for door, each in weights.items():
+        clients = _CLIENTS_WITH_FLOWS if door in slow else _CLIENTS
+        # More jobs than a worker can do would pile up, and look like lost ones.
+        think = max(THINK_SECONDS, 2 * clients * lesson.job_seconds)
+        name = names.unique(f"{plan_name(door.service)}_traffic")
+        draft.workloads.append(Workload(name, session.client(door), each, clients, think))
+
+
+def _reads(lesson: Lesson) -> Iterator[Step]:
+    """Yield the plain reads that test more of the system than the writes do."""
+    steps = lesson.script.steps
+    reached = {name for each in lesson.writes for name in each.reaches}
+    doors = {each.step.door for each in lesson.writes}
+    ranked = sorted(lesson.reads, key=lambda e: (-len(lesson.reads[e]), bool(HEALTH.search(steps[e].route))))
+    for position, index in enumerate(ranked):
+        if lesson.reads[index] - reached or (position < _MAX_READS and steps[index].door not in doors):
+            reached |= lesson.reads[index]
+            yield steps[index]

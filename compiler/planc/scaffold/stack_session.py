@@ -1,0 +1,104 @@
+"""Runner of a scenario that `planc init` needs for itself, on a fresh stack."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path, PurePath
+
+from planc.config import Config
+from planc.emit.module_renderer import emit
+from planc.pipeline.build import Build
+from planc.pipeline.lint_driver import EditedInputs
+from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
+from planc.runner.report_dir import scratch_dir
+from planc.runner.request import RunRequest
+from planc.scaffold import survey_exchange
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.compose.stack import Stack, plan_name
+from planc_vocabulary.system_calls.paths import relative_path
+
+
+class NotObserved(Exception):
+    """The stack did not start, or a step of `planc init` did not finish."""
+
+    def __init__(self, reason: str, exits: Mapping[str, int | None] | None = None) -> None:
+        super().__init__(reason)
+        self.exits = exits or {}
+        """The last exit status of each service that exited by itself."""
+
+
+@dataclass(frozen=True)
+class SessionResult:
+    answer: object
+    """What the scenario has left in the exchanged file."""
+    summary: ScenarioSummary | None
+    reason: str
+    """Why it did not pass."""
+
+    def error(self, stack: Stack) -> NotObserved:
+        exits = dict(exits_of(self.summary, stack)) if self.summary else {}
+        return NotObserved(self.reason or "pytest could not run", exits)
+
+
+@dataclass(frozen=True)
+class StackSessions:
+    root: Path
+    config: Config
+    observer: RunObserver
+
+    @property
+    def reports(self) -> Path:
+        """The message of a failure names logs, which must outlast the command."""
+        return self.root / ".planc" / "survey"
+
+    def run(self, plan: Callable[[PurePath], str], order: object = None) -> SessionResult:
+        """Run a plan's one scenario. `plan` gets the path of a file with the pickled order.
+
+        Raises NotObserved if it does not compile, and KeyboardInterrupt.
+        """
+        root, path = self.root, f"{self.config.plans}/survey.plan"
+        shutil.rmtree(self.reports, ignore_errors=True)
+        # The scratch folder is inside the project, because a module finds the project from its path.
+        with scratch_dir(root / ".planc", "init-") as scratch:
+            exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
+            exchange.touch(0o600)
+            exchange.write_bytes(survey_exchange.dumps(order))
+            text = plan(survey_exchange.session_path(exchange))
+            build = Build(EditedInputs(str(root), {path: text}), None, self.config)
+            if (model := build.model(path)) is None:
+                raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
+            placed = partial(build.place, relative_path(module, root))
+            module.write_text(emit(model, placed).text, encoding="utf-8")
+            request = RunRequest(
+                root=root,
+                modules=[module],
+                reports=self.reports,
+                backend="docker",
+                render_reports=False,
+                isolated=True,
+                exchanged=[exchange],
+                pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
+            )
+            session = PytestSession(request, self.observer)
+            with on_stop_signal(session.stop):
+                result = session.run()
+            if result.interrupted:
+                raise KeyboardInterrupt
+            answer = survey_exchange.loads(exchange.read_bytes())
+        files = [self.reports / each.folder / "summary.json" for each in result.outcomes]
+        summaries = (ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file())
+        reasons = [each.because for each in result.outcomes] or [result.progress.error]
+        return SessionResult(answer, next(summaries, None), reasons[0] or "")
+
+    def forget(self) -> None:
+        shutil.rmtree(self.reports, ignore_errors=True)
+
+
+def exits_of(summary: ScenarioSummary, stack: Stack) -> Iterator[tuple[str, int | None]]:
+    names = {plan_name(each): each for each in stack.services}
+    services = {each.name: names.get(each.service.rpartition(".")[2]) for each in summary.nodes}
+    yield from ((name, each.status) for each in summary.exits if (name := services.get(each.node)))
