@@ -12,7 +12,7 @@ from planc_vocabulary.compose.stack import plan_name
 
 _MAX_LISTED = 6
 HOW_TO_RECORD = (
-    "planc init --record            # prints a URL at which you use the application once",
+    "planc init                     # in a terminal, prints a URL at which you use the application once",
     "planc init --record 'COMMAND'  # records your API tests, or a Playwright script",
     "planc init --har FILE          # reads what a browser has saved",
 )

@@ -48,7 +48,7 @@ def prune(plan: StackPlan, text: str, summary: ScenarioSummary) -> bool:
     failures = [
         (lines[int(each.line.rpartition(":")[2]) - 1], each)
         for each in summary.expectations
-        if each.result is not Result.PASS and each.line.startswith("survey.plan:")
+        if each.result is not Result.PASSED and each.line.startswith("survey.plan:")
     ]
     probes = [(e, found) for line, found in failures for e in plan.draft.probes if line.endswith(e.text)]
     checks = [(e, found) for line, found in failures for e in plan.checks if line == e.text]
@@ -56,9 +56,9 @@ def prune(plan: StackPlan, text: str, summary: ScenarioSummary) -> bool:
         if probe.lesson:
             _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {_measured(found)}")
     for check, found in checks:
-        if found.result is Result.FAIL:
+        if found.result is Result.FAILED:
             check.write.failed[check.claim] = _measured(found)
-        elif not any(e.write is check.write and f.result is Result.FAIL for e, f in checks):
+        elif not any(e.write is check.write and f.result is Result.FAILED for e, f in checks):
             reason = f"its check had no verdict on a fresh system: {_measured(found)}"
             _leave_out(check.lesson, check.write.step.index, reason)
     return bool(probes or checks)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from planc.scaffold.recording.sources import Recorder
 import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -150,7 +151,7 @@ def observe_project(
     sessions: StackSessions,
     project: StackProject,
     missing: Mapping[str, str],
-    record: Callable[[StackObserver], Recording] | None,
+    record: Recorder | None,
     announce: Callable[[str], None],
 ) -> None:
     """Replace the plan by one that is learned from a recording, or else from guessed requests.
@@ -163,13 +164,13 @@ def observe_project(
         guessed = replace(project.plan.facts, missing=dict(missing))
         _set_plan(sessions.root, project, StackPlan(project.plan.stack, guessed))
     observed = replace(project, left_out=dict(project.left_out))
-    guesses = Guesses() if record else _without_tools(sessions, observed, StackObserver.guess)
-    guessed_exchanges = [each for entry in guesses.entries for each in entry.exchanges]
-    recording = (
-        _without_tools(sessions, observed, record)
-        if record
-        else Recording("its guesses", guessed_exchanges, guesses.notes)
-    )
+    recording = _without_tools(sessions, observed, record) if record else Recording("")
+    guesses = Guesses()
+    if not recording.exchanges:
+        announce("starting the stack in a test network, with fresh volumes, to guess its requests")
+        guesses = _without_tools(sessions, observed, StackObserver.guess)
+        exchanges = [each for entry in guesses.entries for each in entry.exchanges]
+        recording = Recording("the guesses", exchanges, guesses.notes)
     announce(f"replaying {recording.source} on a fresh stack, to see where the writes land")
     facts = _without_tools(sessions, observed, lambda e: e.learn(recording.exchanges, missing))
     assert observed.plan is not None

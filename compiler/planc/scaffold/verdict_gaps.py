@@ -8,7 +8,7 @@ from planc.scaffold.printing.draft import Draft
 from planc.scaffold.request_templates import KEY, Request
 from planc.scaffold.stack_facts import StackFacts
 
-NO_WRITE = "a checked write (record one with `planc init --record`)"
+NO_WRITE = "a checked write (record one: run `planc init` in a terminal, or with --har or --record)"
 _ADVICE = "(not seen by planc init: fix that and generate the plan again)"
 
 

@@ -7,6 +7,7 @@ import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack
+from functools import partial
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -23,18 +24,23 @@ if TYPE_CHECKING:
     from argparse import Namespace
 
     from planc.scaffold.project_files import StackProject
+    from planc.scaffold.recording.sources import Recorder
 
 _NO_START = "--no-start"
+_IF_EXISTS = "run it with `planc run`, add to it with --record or --har, or rename it"
 
 
 def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "init",
         "Create a small working project: a plan, a service, a library and planc.yaml. "
-        "Next to a Compose file, start its stack once and write a plan for it instead.",
+        "Next to a Compose file, start its stack, record how you use it, and write a plan that "
+        "checks those writes. Without a terminal or a recording, guess the requests.",
         examples=[
             "planc init demo",
             "planc init",
+            "planc init --record 'npm run test:api'",
+            "planc init --har session.har",
             "planc init -f compose.dev.yaml",
             "planc init --system postgres",
         ],
@@ -62,7 +68,19 @@ def main(arguments: Sequence[str]) -> int:
         metavar="FILE",
         help="the Compose file; repeat it to merge several (default: as Compose chooses)",
     )
-    parser.add_argument(
+    source = parser.add_mutually_exclusive_group()
+    source.add_argument(
+        "--record",
+        metavar="COMMAND",
+        help="learn from the requests that this command sends to $PLANC_URL or a published port",
+    )
+    source.add_argument(
+        "--har",
+        action="append",
+        metavar="FILE",
+        help="learn from a HAR file, as a browser saves it; repeat it for several",
+    )
+    source.add_argument(
         _NO_START,
         action="store_true",
         help="write the plan for a stack from its files alone, without starting it",
@@ -70,9 +88,16 @@ def main(arguments: Sequence[str]) -> int:
     engine_options.add_option(parser)
     given = parser.read(arguments)
     folder = Path(given.folder)
+    is_stack = not given.example and given.system is None
+    compose_files = _compose_files(folder, given.file or ()) if is_stack else []
+    if (given.har or given.record is not None) and not compose_files:
+        raise UsageError(
+            "a recording is replayed against a Compose stack, but there is none",
+            "run this next to a Compose file, or name one with -f FILE",
+        )
     if given.system is not None:
         return _init_system(folder, given.system)
-    if not given.example and (compose_files := _compose_files(folder, given.file or ())):
+    if compose_files:
         again = shlex.join(["planc", "init", *(each for each in arguments if each != _NO_START)])
         return _init_stack(folder, compose_files, again, given)
     reports, files = _example_files(folder)
@@ -150,30 +175,38 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     from planc.cli.console import colored
     from planc.diagnostics.render import render
     from planc.scaffold.compose_files import origin_of_files
-    from planc.scaffold.plan_summary import plan_notes, summary_lines
     from planc.scaffold.project_files import stack_project
+    from planc.scaffold.recording.sources import recorder_for
 
     root = Path(os.path.abspath(folder))
     project = stack_project(root, *compose_files)
-    if_exists = "run it with `planc run`, or rename it to get a new one"
-    refuse_to_overwrite(folder, list(project.files), if_exists)
     place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
     failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
+    is_asked = bool(given.har) or given.record is not None
+    if is_asked and remedies:
+        raise UsageError("a recording needs a container engine; nothing was written", remedies[0])
+    recorder = None
+    if project.plan and not project.errors and not failure:
+        recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
+    is_added = recorder is not None and (root / project.plan_path).is_file()
+    if not is_added:
+        refuse_to_overwrite(folder, list(project.files), _IF_EXISTS)
     if not project.errors and not failure:
-        failure = _observe(root, project, place, given)
-    files = {name: text.encode() for name, text in project.files.items()}
-    _write(folder, files, if_exists)
+        failure = _observe(root, project, place, given, recorder)
+        if failure and (is_asked or is_added):
+            help = "fix that, and run the command again"
+            raise UsageError(f"nothing was learned or written, because {failure}", help)
+    if is_added:
+        _add_to_plan(folder, project)
+    else:
+        _write(folder, {name: text.encode() for name, text in project.files.items()}, _IF_EXISTS)
     if project.errors or project.plan is None:
         print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
-        print("fix that, then run `planc run`" if files else "nothing was written")
+        print("fix that, then run `planc run`" if project.files else "nothing was written")
         return CANNOT_RUN
-    plan = project.plan
     origin = "" if given.file else origin_of_files(folder)
-    print(f"read {', '.join(project.compose_files)}{origin} (services: {len(plan.services)})")
-    print(*summary_lines(plan), sep="\n")
-    for note in (*project.left_out.values(), *plan.facts.notes, *plan_notes(plan)):
-        print(f"note: {note}")
-    _advise_on_gitignore(folder, project.config.reports)
+    print(f"read {', '.join(project.compose_files)}{origin} (services: {len(project.plan.services)})")
+    _describe(folder, project)
     if failure:
         path = shlex.quote(str(folder / project.plan_path))
         print(f"warning: could not observe the stack, because {failure}")
@@ -186,28 +219,54 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
     _next_steps(
         folder,
         {
-            f"planc run{on}": "injects these faults, and checks that the stack recovers",
-            f"planc hunt{on} --for 5m": "tries random faults",
+            f"planc run{on}": "injects these faults, and checks the writes",
+            f"planc hunt{on} --for 5m": "tries many more faults",
         },
     )
     return CLEAN
 
 
+def _describe(folder: Path, project: StackProject) -> None:
+    from planc.scaffold.plan_summary import plan_notes, summary_lines
+    from planc.scaffold.plan_syntax import printable
+
+    assert project.plan is not None
+    plan = project.plan
+    print(*summary_lines(plan), sep="\n")
+    for note in (*project.left_out.values(), *plan.facts.notes, *plan_notes(plan)):
+        print(f"note: {printable(note)}")
+    _advise_on_gitignore(folder, project.config.reports)
+    for warning in plan.facts.warnings:
+        print(f"warning: {printable(warning)}")
+    for name in (each for each in plan.draft.variables if each not in os.environ):
+        print(f"before the first run: export {name}=...  # the recorded secret, which the plan lacks")
+
+
+def _add_to_plan(folder: Path, project: StackProject) -> None:
+    raise NotImplementedError
+
+
 def _observe(
-    root: Path, project: StackProject, place: engine_options.Place, given: Namespace
+    root: Path,
+    project: StackProject,
+    place: engine_options.Place,
+    given: Namespace,
+    recorder: Recorder | None,
 ) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
     from planc.cli.output.progress import NoticeDisplay
     from planc.project.host_capabilities import missing_on_engine
     from planc.scaffold.project_files import observe_project
-    from planc.scaffold.stack_observer import NotObserved
+    from planc.scaffold.stack_session import NotObserved, StackSessions
 
-    print("starting the stack in a test network, with fresh volumes, to observe it", flush=True)
     missing = missing_on_engine(given.allow_remote_engine)
+    sessions = StackSessions(root, project.config, NoticeDisplay())
     try:
         with place.sessions(root, project.config):
-            observe_project(root, project, NoticeDisplay(), missing)
+            observe_project(sessions, project, missing, recorder, partial(print, flush=True))
     except UsageError as error:
+        if given.record is not None:
+            raise
         return f"that ended with an error: {error.message}\n    help: {error.help}"
     except NotObserved as error:
         return "that ended with an error: " + str(error).replace("\n", "\n    ")

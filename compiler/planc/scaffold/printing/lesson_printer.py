@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.scaffold.learning.lessons import Lesson
-from planc.scaffold.learning.steps import Step
+from planc.scaffold.learning.steps import Script, Step
 from planc.scaffold.printing.check_printer import CheckPrinter, Readers
 from planc.scaffold.printing.draft import Draft, Probe, Workload
 from planc.scaffold.printing.session_printer import SessionPrinter
@@ -14,8 +14,10 @@ from planc.scaffold.stack_facts import HEALTH
 from planc.scaffold.stack_names import StackNames
 from planc_vocabulary.compose.stack import plan_name
 
-THINK_SECONDS = 0.3
-_CLIENTS, _CLIENTS_WITH_FLOWS = 3, 8
+THINK_SECONDS = 0.1
+"""It is short, because a commit that is merely deferred shows only right after a response."""
+_CLIENTS, _CLIENTS_WITH_FORMS, _CLIENTS_WITH_CHANGES = 2, 4, 7
+"""A flow occupies its client while it waits."""
 _MAX_READS = 4
 
 
@@ -25,15 +27,15 @@ def add_lesson(
     script, reads = lesson.script, list(_reads(lesson))
     session = SessionPrinter(lesson, reads, names, draft)
     weights: dict[Door, dict[str, int]] = {}
-    slow: set[Door] = set()
+    counts: dict[Door, int] = {}
     # A change is probed only if it starts a job, because its flow takes a second.
     probed = [e for e in lesson.writes if script.subject(e.step) is None or e.is_late]
     for write in lesson.writes:
         step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
         draft.checks += checks.checks()
         name, count = session.flow(write, f"{session.operation(step)}_flow", checks.cache_fill())
-        weights.setdefault(step.door, {})[name] = 2
-        slow |= {step.door} if script.prerequisites(step) else set()
+        weights.setdefault(step.door, {})[name] = 3 if script.subject(step) is None else 1
+        counts[step.door] = max(counts.get(step.door, 0), _clients(script, step))
         if write in (probed or lesson.writes[:1]):
             if listed := checks.list_probe():
                 name, count = session.flow(write, f"{session.operation(step)}_and_list", [], listed)
@@ -43,11 +45,18 @@ def add_lesson(
         weights.setdefault(step.door, {})[name := session.operation(step)] = 1
         draft.probes.append(Probe(session.client(step.door).call(name), lesson, step.index))
     for door, each in weights.items():
-        clients = _CLIENTS_WITH_FLOWS if door in slow else _CLIENTS
+        clients = counts.get(door, _CLIENTS)
         # More jobs than a worker can do would pile up, and look like lost ones.
         think = max(THINK_SECONDS, 2 * clients * lesson.job_seconds)
         name = names.unique(f"{plan_name(door.service)}_traffic")
         draft.workloads.append(Workload(name, session.client(door), each, clients, think))
+
+
+def _clients(script: Script, write: Step) -> int:
+    steps = [script.steps[each] for each in script.prerequisites(write)]
+    if any(not each.is_read for each in steps):
+        return _CLIENTS_WITH_CHANGES
+    return _CLIENTS_WITH_FORMS if steps else _CLIENTS
 
 
 def _reads(lesson: Lesson) -> Iterator[Step]:

@@ -39,7 +39,7 @@ from planc.scaffold.recording.traffic_filter import (
     TrafficFilter,
     exchange_of,
 )
-from planc.scaffold.stack_observer import NotObserved
+from planc.scaffold.stack_session import NotObserved, exits_of
 from planc_runtime.remote.tunnel import HeldNode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.address_variables import NodeAddress, address_variables
@@ -49,18 +49,6 @@ _FIRST_ANSWER, _OTHER_ANSWERS = 60.0, 5.0
 """Seconds to wait until one port answers, and then for the others, which may not speak HTTP."""
 _TOKEN = re.compile(r"(?=[^/]*[0-9A-Z])[^/]{20,}")
 _SOURCE = "the recording"
-
-
-def check_source(root: Path, command: str | None) -> RecordedCommand | None:
-    """Return the command to record, or None for a person. Raises UsageError if there is neither."""
-    if command is not None:
-        return RecordedCommand(root, command)
-    if sys.stdin is None or not sys.stdin.isatty():
-        raise UsageError(
-            "`--record` without a command waits for a person, but there is no terminal",
-            "record a command with `--record 'COMMAND'`, or read a HAR file with `--har FILE`",
-        )
-    return None
 
 
 def record(
@@ -77,7 +65,7 @@ def record(
     `declarations` is plan text with the `use` of the stack. The caller provides the context of
     `Place.sessions`. Raises UsageError, NotObserved and KeyboardInterrupt.
     """
-    source = check_source(root, command)
+    source = None if command is None else RecordedCommand(root, command)
     with ExitStack() as closer:
         recorder = _Recorder([reserve(each, closer) for each in entrances(stack)], source, show)
         for warning in recorder.warnings:
@@ -121,12 +109,9 @@ def _keep_up(
 
 
 def _exits(result: RunResult, reports: Path, stack: Stack) -> Iterator[tuple[str, int | None]]:
-    names = {plan_name(each): each for each in stack.services}
     for outcome in result.outcomes:
         if (file := reports / outcome.folder / "summary.json").is_file():
-            summary = ScenarioSummary.model_validate_json(file.read_bytes())
-            services = {e.name: names.get(e.service.rpartition(".")[2]) for e in summary.nodes}
-            yield from ((name, e.status) for e in summary.exits if (name := services.get(e.node)))
+            yield from exits_of(ScenarioSummary.model_validate_json(file.read_bytes()), stack)
 
 
 class _Recorder:
@@ -153,7 +138,7 @@ class _Recorder:
             self.is_interrupted = cluster.is_interrupted
 
     def recording(self) -> Recording:
-        """Raises UsageError if nothing was recorded."""
+        """Raises UsageError if a command sent nothing."""
         if self._error is not None:
             raise self._error
         name = f"`{self._command.name}`" if self._command else ""
@@ -162,11 +147,6 @@ class _Recorder:
         if not self._kept and name:
             problem = f"{name} {f'{ending}, and ' * bool(self._status)}sent no request to replay"
             raise UsageError("; ".join([problem, *notes]), USE_THE_URL)
-        if not self._kept:
-            raise UsageError(
-                "; ".join(["no request was recorded", *notes]),
-                "use the application at the printed URL before you press Enter",
-            )
         if self._status:
             notes.append(f"{name} {ending}, so {_SOURCE} may lack some of its requests")
         kept = [self._kept[number] for number in sorted(self._kept)]
@@ -220,7 +200,7 @@ class _Recorder:
                 service, port = each.entrance.service, each.entrance.port
                 self._show(f"recording at {each.url} (port {port} of {service})")
             if self._command is None:
-                prompt = "use the application there, then press Enter; Ctrl-C aborts"
+                prompt = "use the application there, then press Enter; without a request, planc guesses"
                 await_enter(cluster, partial(self._show, prompt))
             else:
                 variables = address_variables(self._addresses(cluster))
