@@ -34,7 +34,11 @@ def summary_lines(plan: StackPlan) -> list[str]:
 
 def _checked(plan: StackPlan) -> Iterator[str]:
     for write in plan.facts.writes:
-        claims = [each.claim for each in plan.checks if each.write is write and not (each.is_wait and write.footprint.marks)]
+        claims = [
+            each.claim
+            for each in plan.checks
+            if each.write is write and not (each.is_wait and write.footprint.marks)
+        ]
         if write.listing and write.listing.shows_latest:
             claims.append(f"is in {write.listing.step.label} after each incident")
         yield from [write.step.label] if claims else ()
@@ -65,7 +69,11 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
             yield f"whether the API agrees with the tables after {label}: no recorded read names its record"
-        if not marks and write.step.method == "POST" and not (listing and listing.column is not None):
+        if (
+            not marks
+            and write.step.method == "POST"
+            and not (listing and listing.column is not None)
+        ):
             yield f"whether {label} is applied twice: no table and no whole JSON list shows it"
     for entry in facts.entries:
         yield from _rejected(entry)
@@ -126,5 +134,7 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
         if settings.get(name, {}).get("restart", "no") == "no":
             consequence = "without a `restart` policy, that fails a run"
             yield f"{plan_name(name)} exited during the start; {consequence}"
-    if unchecked := [e for e in plan.services if "healthcheck" not in settings[e] and e not in facts.reached]:
+    if unchecked := [
+        e for e in plan.services if "healthcheck" not in settings[e] and e not in facts.reached
+    ]:
         yield f"without a `healthcheck`, a broken service may seem ready: {_services(unchecked)}"

@@ -2,30 +2,29 @@
 
 from __future__ import annotations
 
-from planc.scaffold.recording.sources import Recorder
 import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TypeVar
 
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
 from planc.diagnostics import Diagnostics, Severity
 from planc.errors import UsageError
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
-from planc.runner.pytest_supervisor import RunObserver
 from planc.scaffold.api_discovery import is_database
 from planc.scaffold.compose_files import use_statement
 from planc.scaffold.exiting_services import doubts_about, is_tool
 from planc.scaffold.file_facts import declared_links, file_facts
-from planc.scaffold.stack_facts import StackFacts, long_running
-from planc.scaffold.stack_observer import StackObserver
-from planc.scaffold.stack_session import NotObserved, StackSessions
 from planc.scaffold.plan_trial import tried_plan
 from planc.scaffold.recording.exchanges import Recording
-from planc.scaffold.survey.entries import Guesses
-from typing import TypeVar
+from planc.scaffold.recording.sources import Recorder
+from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.scaffold.stack_observer import StackObserver
 from planc.scaffold.stack_plan import StackPlan
+from planc.scaffold.stack_session import NotObserved, StackSessions
+from planc.scaffold.survey.entries import Guesses
 from planc.source import SourceFile
 from planc_vocabulary.compose.host_access import KINDS, allowed_access, refused_accesses
 from planc_vocabulary.compose.loader import Selection, load_stack, read_file
@@ -179,7 +178,9 @@ def observe_project(
     facts.doubts += observed.plan.facts.doubts
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}
-        facts.notes.append("no service connected to another, so the dependencies come from the files")
+        facts.notes.append(
+            "no service connected to another, so the dependencies come from the files"
+        )
     _set_plan(sessions.root, observed, StackPlan(stack, facts))
     if observed.errors:
         raise NotObserved(f"its plan does not compile: {next(iter(observed.errors)).message}")

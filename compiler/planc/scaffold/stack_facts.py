@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from planc.scaffold.learning.lessons import Lesson, Write
-from planc.scaffold.recording.exchanges import Door
-from planc.scaffold.survey.entries import Entry
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from planc.scaffold.request_templates import KEY, Place, Request
+from planc.scaffold.learning.lessons import Lesson, Write
+from planc.scaffold.recording.exchanges import Door
+from planc.scaffold.request_templates import Request
+from planc.scaffold.survey.entries import Entry
 from planc_vocabulary.compose.stack import Stack
 
 HEALTH = re.compile(

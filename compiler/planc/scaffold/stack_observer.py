@@ -36,7 +36,10 @@ class StackObserver:
     @property
     def declarations(self) -> str:
         names, stack = StackNames(self.stack), self.stack
-        lines = [names.aliased(self.use), *(f"extend {names.group(e)} {{ job }}" for e in self.jobs)]
+        lines = [
+            names.aliased(self.use),
+            *(f"extend {names.group(e)} {{ job }}" for e in self.jobs),
+        ]
         for name in long_running(stack, self.jobs):
             if stack.services[name].settings.get("restart", "no") == "no":
                 # A request that a service does not expect may crash it.

@@ -90,7 +90,9 @@ class StackSessions:
                 raise KeyboardInterrupt
             answer = survey_exchange.loads(exchange.read_bytes())
         files = [self.reports / each.folder / "summary.json" for each in result.outcomes]
-        summaries = (ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file())
+        summaries = (
+            ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file()
+        )
         reasons = [each.because for each in result.outcomes] or [result.progress.error]
         return SessionResult(answer, next(summaries, None), reasons[0] or "")
 

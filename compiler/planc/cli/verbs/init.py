@@ -205,7 +205,9 @@ def _init_stack(folder: Path, compose_files: Sequence[str], again: str, given: N
         print("fix that, then run `planc run`" if project.files else "nothing was written")
         return CANNOT_RUN
     origin = "" if given.file else origin_of_files(folder)
-    print(f"read {', '.join(project.compose_files)}{origin} (services: {len(project.plan.services)})")
+    print(
+        f"read {', '.join(project.compose_files)}{origin} (services: {len(project.plan.services)})"
+    )
     _describe(folder, project)
     if failure:
         path = shlex.quote(str(folder / project.plan_path))
@@ -239,7 +241,9 @@ def _describe(folder: Path, project: StackProject) -> None:
     for warning in plan.facts.warnings:
         print(f"warning: {printable(warning)}")
     for name in (each for each in plan.draft.variables if each not in os.environ):
-        print(f"before the first run: export {name}=...  # the recorded secret, which the plan lacks")
+        print(
+            f"before the first run: export {name}=...  # the recorded secret, which the plan lacks"
+        )
 
 
 def _add_to_plan(folder: Path, project: StackProject) -> None:

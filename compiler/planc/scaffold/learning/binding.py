@@ -61,7 +61,9 @@ _MAX_STEPS = 2000
 
 
 def script_of(exchanges: Sequence[Exchange], notes: list[str]) -> Script:
-    usable = [e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED]
+    usable = [
+        e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED
+    ]
     if usable[_MAX_STEPS:]:
         notes.append(f"only the first {_MAX_STEPS} of {len(usable)} recorded requests are used")
     binder = _Binder(usable := usable[:_MAX_STEPS])
@@ -118,7 +120,9 @@ class _Binder:
         for step in script.steps:
             for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
                 givers = (each.origin for each in slots_of(step.headers.get(name, ())))
-                script.account += (e.step for e in givers if isinstance(e, Given) and _opens(e, script))
+                script.account += (
+                    e.step for e in givers if isinstance(e, Given) and _opens(e, script)
+                )
         script.account = [e for e in sorted(set(script.account)) if e not in script.repeats]
         for slot in (each for index in script.account for each in script.steps[index].slots):
             if isinstance(slot.options[0], Unique):
@@ -133,7 +137,11 @@ class _Binder:
             for slot in step.slots:
                 secret = self._credentials.found.get(slot.recorded)
                 is_copy = secret in own and not _USER.search(slot.name)
-                if secret and (is_copy or len(secret.recorded) >= LONG) and secret not in slot.options:
+                if (
+                    secret
+                    and (is_copy or len(secret.recorded) >= LONG)
+                    and secret not in slot.options
+                ):
                     slot.options = [*(e for e in slot.options if isinstance(e, Given)), secret]
 
     def _path(self, method: str, path: str) -> list[str | Slot]:
@@ -189,7 +197,9 @@ class _Binder:
             is_choice = (_CHOICE.fullmatch(name) and " " not in use.value) or (
                 not isinstance(options[0], Repeat) and self._earlier.was_shown(use)
             )
-            is_bound = isinstance(options[0], Given) or (isinstance(options[0], Repeat) and is_reference)
+            is_bound = isinstance(options[0], Given) or (
+                isinstance(options[0], Repeat) and is_reference
+            )
             if not is_choice:
                 options.insert(len(options) - 1 if is_bound else 0, Unique(self._index, shape))
         elif is_typed and not use.is_secret and use.value.isdigit() and not _EFFORT.fullmatch(name):
@@ -202,7 +212,9 @@ class _Binder:
 
     def _settle_texts(self, step: Step) -> None:
         """Keep the texts that a change leaves as they were. Without a text, vary a number."""
-        earlier = {e for each in self._script.closure(step.needs) for e in self._script.steps[each].slots}
+        earlier = {
+            e for each in self._script.closure(step.needs) for e in self._script.steps[each].slots
+        }
         for slot in step.body_slots:
             for each in slot.options:
                 if isinstance(each, Repeat) and each.slot in earlier:
@@ -221,8 +233,8 @@ class _Binder:
             yield "content-type", [kind]
         for name, value in request.headers:
             if name == "accept":
-                first = value.partition(",")[0].strip()
-                yield from [(name, [first])] if first not in ("*/*", "text/html") else ()
+                if (first := value.partition(",")[0].strip()) not in ("*/*", "text/html"):
+                    yield name, [first]
             elif name == "authorization":
                 yield name, self._authorization(value)
             elif not _OWN_HEADERS.fullmatch(name) and value:
@@ -266,4 +278,6 @@ def _cookies(request: SentRequest) -> list[tuple[str, str]]:
 
 def _passwords(request: SentRequest) -> set[str]:
     fields = leaves((decoded(request) or (None, None))[1])
-    return {v for at, v in fields if at and isinstance(v, str) and v and PASSWORD.search(str(at[-1]))}
+    return {
+        v for at, v in fields if at and isinstance(v, str) and v and PASSWORD.search(str(at[-1]))
+    }

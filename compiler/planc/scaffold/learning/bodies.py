@@ -75,7 +75,10 @@ def _parts(kind: str, body: bytes) -> Iterable[tuple[str, Any]]:
     """Yield the fields and the text files of a form. A binary file is left out."""
     head = f"Content-Type: {kind}\r\n\r\n".encode(errors="replace")
     for part in BytesParser(policy=policy.HTTP).parsebytes(head + body).iter_parts():
-        name, data = part.get_param("name", header="content-disposition"), part.get_payload(None, True)
+        name, data = (
+            part.get_param("name", header="content-disposition"),
+            part.get_payload(None, True),
+        )
         text, filename = _text(data if isinstance(data, bytes) else b""), part.get_filename()
         if isinstance(name, str) and text is not None and filename is None:
             yield name, text

@@ -36,7 +36,9 @@ class Credentials:
 
     def credential(self, name: str, value: str) -> Credential:
         if value not in self.found:
-            variable = self._variable("APP_PASSWORD" if PASSWORD.search(name) else "APP_TOKEN", value)
+            variable = self._variable(
+                "APP_PASSWORD" if PASSWORD.search(name) else "APP_TOKEN", value
+            )
             self.found[value] = Credential(value, variable)
         return self.found[value]
 

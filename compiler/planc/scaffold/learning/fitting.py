@@ -46,10 +46,16 @@ class Fitter:
 
     def fit(self, *, own_passwords: bool) -> None:
         script = self._script
-        for step in (each for each in script.steps if not each.is_read or each.index in script.account):
+        for step in (
+            each for each in script.steps if not each.is_read or each.index in script.account
+        ):
             if step.index in script.account:
                 self._open(step, own_passwords=own_passwords)
-            elif step.index in script.repeats or DISRUPTIVE.search(step.route) and not step.has_number:
+            elif (
+                step.index in script.repeats
+                or DISRUPTIVE.search(step.route)
+                and not step.has_number
+            ):
                 continue
             elif self._changes_account(step):
                 self.left_out.append((step, "it may change the account"))
@@ -66,7 +72,9 @@ class Fitter:
 
     def _changes_account(self, step: Step) -> bool:
         account = {e.origin for i in self._script.account for e in self._script.steps[i].slots}
-        return any(isinstance(e.origin, Credential) and e.origin in account for e in step.body_slots)
+        return any(
+            isinstance(e.origin, Credential) and e.origin in account for e in step.body_slots
+        )
 
     def _open(self, step: Step, *, own_passwords: bool) -> None:
         """Send a step of the account, with a password of planc's own if it creates the account."""
@@ -103,8 +111,8 @@ class Fitter:
             if not each.is_read and not self._repeats(each) and each.index not in script.one_time:
                 self.left_out.append((step, f"it needs {each.label}"))
                 return False
-        for each in _passwords(step):
-            each.is_made_up = True
+        for password in _passwords(step):
+            password.is_made_up = True
         succeeded = []
 
         def attempt() -> Refusal | None:
@@ -122,7 +130,9 @@ class Fitter:
             replayer.session = succeeded[0]
             refusal_text = "it succeeds only once"
         else:
-            refusal_text = str(refusal) if refusal.step is step else f"{refusal.step.label} failed: {refusal}"
+            refusal_text = (
+                str(refusal) if refusal.step is step else f"{refusal.step.label} failed: {refusal}"
+            )
         self.left_out.append((step, refusal_text))
         return False
 
@@ -144,7 +154,9 @@ class Fitter:
                     if self._search(step, attempt) is None:
                         return None
                     kept.close()
-            if time.monotonic() > self._deadline + _MAX_SECONDS or (refusal.page and refusal.page.status == 429):
+            if time.monotonic() > self._deadline + _MAX_SECONDS or (
+                refusal.page and refusal.page.status == 429
+            ):
                 break
         return first
 
@@ -158,14 +170,26 @@ class Fitter:
         named = [each for each in typed if each.name in complaint]
         others = [(each, option) for each in slots for option in each.options[1:]]
         bindings = [[partial(_choose, *e)] for e in others if isinstance(e[1], Given | Repeat)]
-        headers = [[partial(_add_headers, script.steps, step, e)] for e in spare_headers(self._replayer, step)]
+        headers = [
+            [partial(_add_headers, script.steps, step, e)]
+            for e in spare_headers(self._replayer, step)
+        ]
         if refusal.missing or _is_locked(refusal):
             yield from (*bindings, *headers)
         # Enumerations are single words, whereas names, addresses and sentences are free.
         words = [each for each in typed if re.fullmatch(r"[A-Za-z_/+-]+", str(each.recorded))]
-        groups = [named, words, *([e] for e in typed), *([e for e in typed if e is not one] for one in typed)]
-        distinct = list(dict.fromkeys(tuple(each) for each in groups if each and len(each) < len(typed)))
-        yield from ([partial(_as_recorded, e) for e in each] for each in distinct[:_MAX_ATTEMPTS // 2])
+        groups = [
+            named,
+            words,
+            *([e] for e in typed),
+            *([e for e in typed if e is not one] for one in typed),
+        ]
+        distinct = list(
+            dict.fromkeys(tuple(each) for each in groups if each and len(each) < len(typed))
+        )
+        yield from (
+            [partial(_as_recorded, e) for e in each] for each in distinct[: _MAX_ATTEMPTS // 2]
+        )
         if not (refusal.missing or _is_locked(refusal)):
             yield from (*bindings, *headers[:1])
         yield from ([partial(_precede, step, each)] for each in self._neighbours(step))

@@ -28,7 +28,12 @@ def sessions_of(exchanges: Sequence[Exchange]) -> list[list[Exchange]]:
     """Split a recording if several of its ports have logins of their own."""
     script = script_of(exchanges, [])
     doors = list(dict.fromkeys(script.steps[each].door for each in script.account))
-    is_shared = any(script.steps[e].door != step.door for step in script.steps if step.door in doors[1:] for e in step.needs)
+    is_shared = any(
+        script.steps[e].door != step.door
+        for step in script.steps
+        if step.door in doors[1:]
+        for e in step.needs
+    )
     apart = [] if is_shared else doors[1:]
     rest = [each for each in exchanges if each.door not in apart]
     return [rest, *([each for each in exchanges if each.door == door] for door in apart)]
@@ -79,14 +84,18 @@ class Learner:
             visit = self._replayer.session.copy()
             refusals.append(self._replayer.run(visit, self._script.prerequisites(step)))
             began = time.monotonic()
-            found.append(self._reach(lambda v=visit: refusals.append(self._replayer.run(v, [step.index]))))
+            found.append(
+                self._reach(lambda v=visit: refusals.append(self._replayer.run(v, [step.index])))
+            )
             self.lesson.has_cookies |= bool(visit.cookies)
         self.lesson.slowest = max(self.lesson.slowest, time.monotonic() - began)
         return None if any(refusals) else found[0] & found[1]
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
         self._has_worker = has_worker
-        self._trials = WriteTrials(self._replayer, self._fitter.writes, stores, has_worker=has_worker)
+        self._trials = WriteTrials(
+            self._replayer, self._fitter.writes, stores, has_worker=has_worker
+        )
         self._trials.prepare()
 
     def send(self, *, is_held: bool) -> None:
@@ -108,7 +117,9 @@ class Learner:
             write.reaches = self._reaches[step.index] or frozenset()
             # A quota may be used up by now, or a new record no longer on the first page.
             if refusal := refusals.get(step.index) or self._replay(step)[1]:
-                left_out.append((step, f"{refusal} after many writes; raise the limit, if it has one"))
+                left_out.append(
+                    (step, f"{refusal} after many writes; raise the limit, if it has one")
+                )
             elif write.is_checked:
                 lesson.writes.append(write)
             else:
@@ -121,7 +132,9 @@ class Learner:
         )
         lesson.left_out = list(dict.fromkeys((step.label, reason) for step, reason in left_out))
         lesson.job_seconds = trials.job_seconds
-        self._fitter.drop_constants([e for e in self._script.steps if e.index not in self._script.once])
+        self._fitter.drop_constants(
+            [e for e in self._script.steps if e.index not in self._script.once]
+        )
 
     def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
         for _ in range(2):

@@ -82,7 +82,7 @@ class Write:
 
     @property
     def is_late(self) -> bool:
-        return any(each.is_late for each in (*self.footprint.marks, *self.reads))
+        return any(e.is_late for e in self.footprint.marks) or any(e.is_late for e in self.reads)
 
 
 @dataclass

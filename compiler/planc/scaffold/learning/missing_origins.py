@@ -8,15 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.scaffold.learning.nouns import ID
-from planc.scaffold.learning.offers import Page
-from planc.scaffold.learning.replay import Replayer, Visit
+from planc.scaffold.learning.replay import Replayer
 from planc.scaffold.learning.steps import (
     Credential,
     Encoding,
     FormField,
     Given,
-    HeaderPart,
     JarCookie,
     JsonField,
     Pieces,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from planc.scaffold.learning.nouns import ID, field_noun, path_noun
@@ -109,7 +109,9 @@ class EarlierSteps:
                 is_read = step.is_read and not isinstance(offer.source, TextPart)
                 if use.noun in left or not is_read:
                     yield replace(offer, nouns=left)
-            elif is_field or (offer.name == use.name and use.names_record and _is_version(step, use)):
+            elif is_field or (
+                offer.name == use.name and use.names_record and _is_version(step, use)
+            ):
                 yield offer
 
 
@@ -129,4 +131,12 @@ def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[obje
     if isinstance(offer.source, JarCookie):
         return 1, False, -step.index
     is_other = not use.is_distinctive and use.noun not in offer.nouns
-    return 2 + is_other, is_sign_up, offer.depth > 7, step.is_read, offer.depth > 3, -step.index, offer.depth
+    return (
+        2 + is_other,
+        is_sign_up,
+        offer.depth > 7,
+        step.is_read,
+        offer.depth > 3,
+        -step.index,
+        offer.depth,
+    )

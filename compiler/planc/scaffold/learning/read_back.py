@@ -85,7 +85,9 @@ class ReadTrial:
         if is_own and not self._echoes(visits[0]):
             late = self._late_states(visits, after)
             was_missing = not all(shown(self.early, write.index, 1))
-            yield ReadBack(read, write.index, late, is_late=bool(late) or (all(own) and was_missing))
+            yield ReadBack(
+                read, write.index, late, is_late=bool(late) or (all(own) and was_missing)
+            )
         elif was_shown:
             gone = [p for p, is_in in zip(after, shown(after, subject), strict=True) if not is_in]
             states = _changes(self.before, after[:1] + after[1:] * _agree(after))

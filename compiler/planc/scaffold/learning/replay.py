@@ -65,7 +65,9 @@ class Refusal:
         if not self.page.status:
             return "it got no response"
         place = urlsplit(self.page.location).path
-        recorded = f" instead of {self.step.answer.status}" * (self.page.status != self.step.answer.status)
+        recorded = f" instead of {self.step.answer.status}" * (
+            self.page.status != self.step.answer.status
+        )
         return f"it got {self.page.status}{recorded}" + f", to {place}" * bool(place)
 
 
@@ -119,12 +121,16 @@ class Replayer:
         ]
         target += "?" * bool(fields or query) + "&".join(filter(None, [*fields, query]))
         headers = {"host": step.door.host}
-        headers |= {"content-type": CONTENT_TYPES[step.encoding]} if step.encoding in CONTENT_TYPES else {}
+        headers |= (
+            {"content-type": CONTENT_TYPES[step.encoding]} if step.encoding in CONTENT_TYPES else {}
+        )
         headers |= {name: self._text(visit, each) for name, each in step.headers.items()}
         cookies = [headers.get("cookie", ""), *(f"{k}={v}" for k, v in visit.cookies.items())]
         headers |= {"cookie": "; ".join(filter(None, cookies))} if any(cookies) else {}
         body = encoded(step.encoding, self._filled(visit, step.body))
-        page = Page(self._send(step.door, SentRequest(step.method, target, (*headers.items(),), body)))
+        page = Page(
+            self._send(step.door, SentRequest(step.method, target, (*headers.items(),), body))
+        )
         visit.pages[step.index] = page
         visit.cookies = {k: v for k, v in (visit.cookies | page.cookies).items() if v.strip('"')}
         return page

@@ -96,10 +96,14 @@ class WriteTrials:
         """Wait for quiet, and yield each write with its replays."""
         assert self._before is not None
         trials = [each for each in self._trials if len(each.done) >= _ENOUGH]
-        self.left_out += ((e.step, f"{e.refusal} when repeated") for e in self._trials if e not in trials)
+        self.left_out += (
+            (e.step, f"{e.refusal} when repeated") for e in self._trials if e not in trials
+        )
         busy = self._settle(lambda: self._look(trials), self._quiet)
         if any(map(self._is_pending, trials)) and not busy:
-            busy = self._settle(lambda: self._look(trials), _PENDING_SECONDS - self._quiet, self._quiet)
+            busy = self._settle(
+                lambda: self._look(trials), _PENDING_SECONDS - self._quiet, self._quiet
+            )
         settled, late = self._stores.snapshot(self._replayer.used), 0
         for trial in trials:
             step, subject = trial.step, self._script.subject(trial.step)
@@ -142,7 +146,9 @@ def _acknowledgement(pages: Sequence[Page]) -> Acknowledgement:
     if not pages[0].is_ok:
         paths = [urlsplit(each.location).path.split("/") for each in pages]
         # An id may be the same in all replays, and another one in a fresh system.
-        is_same = (len(set(e)) == 1 and not re.search(r"\d", e[0]) for e in zip(*paths, strict=False))
+        is_same = (
+            len(set(e)) == 1 and not re.search(r"\d", e[0]) for e in zip(*paths, strict=False)
+        )
         count = len(list(itertools.takewhile(bool, is_same)))
         is_whole = all(len(each) == count for each in paths)
         start = "/".join(paths[0][:count]) + "/" * (not is_whole and count > 0)

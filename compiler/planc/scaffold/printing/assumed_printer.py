@@ -21,4 +21,6 @@ def add_assumed_api(draft: Draft, api: AssumedApi, names: StackNames) -> None:
         draft.probes.append(Probe(f"{call} has code < {limit}"))
     draft.clients.append(client)
     weights = dict.fromkeys(client.texts, 1)
-    draft.workloads.append(Workload(names.unique(f"{service}_traffic"), client, weights, 2, 2 * THINK_SECONDS))
+    draft.workloads.append(
+        Workload(names.unique(f"{service}_traffic"), client, weights, 2, 2 * THINK_SECONDS)
+    )

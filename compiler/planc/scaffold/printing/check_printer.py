@@ -34,7 +34,9 @@ class Readers:
         if reader not in self._clients:
             name = reader.name if reader.use else self._names.unique(reader.name)
             group = self._names.group(reader.service)
-            self._clients[reader] = client = Client(name, reader.protocol, group, [*reader.settings])
+            self._clients[reader] = client = Client(
+                name, reader.protocol, group, [*reader.settings]
+            )
             self._draft.uses += [reader.use] * bool(reader.use)
             self._draft.clients += [client] * (not reader.use)
         client = self._clients[reader]
@@ -45,7 +47,9 @@ class Readers:
 
 
 class CheckPrinter:
-    def __init__(self, session: SessionPrinter, write: Write, readers: Readers, *, has_worker: bool) -> None:
+    def __init__(
+        self, session: SessionPrinter, write: Write, readers: Readers, *, has_worker: bool
+    ) -> None:
         self._session, self._write, self._step, self._readers = session, write, write.step, readers
         self._client = session.client(write.step.door)
         self._operation = f"{self._client.name}.{session.operation(write.step)}"
@@ -55,7 +59,12 @@ class CheckPrinter:
     def checks(self) -> Iterator[Check]:
         marks = self._write.footprint.marks
         for mark in marks:
-            yield from self._rows(self._row(mark.row, self._number_of(mark)), self._readers.call(mark.rows), mark.description, mark)
+            yield from self._rows(
+                self._row(mark.row, self._number_of(mark)),
+                self._readers.call(mark.rows),
+                mark.description,
+                mark,
+            )
         for read in self._write.reads:
             if mark := self._twin(read):
                 yield self._agreement(read, mark)
@@ -83,7 +92,9 @@ class CheckPrinter:
         if isinstance(mark, Mark) and mark.is_late:
             text = f"every {head} at least once in {call} within {_REDELIVERY}"
             yield self._check(text, f"leads to {place}", is_wait=True)
-        yield self._check(f"every {head} exactly once in {call} {self._within}", f"leaves {place}, once")
+        yield self._check(
+            f"every {head} exactly once in {call} {self._within}", f"leaves {place}, once"
+        )
 
     def _twin(self, read: ReadBack) -> Mark | None:
         """Return the place of the footprint that holds what a read shows."""
@@ -108,7 +119,9 @@ class CheckPrinter:
         text = f"({', '.join([*names, 'n'])}) {session.action(step)} returns "
         text += returns.format(" and ".join(signs))
         noun = operation_name(session.script, step).removeprefix("get_")
-        return self._client.declare(f"{verb}_{noun}" + "_done" * read.is_late * bool(read.states), text)
+        return self._client.declare(
+            f"{verb}_{noun}" + "_done" * read.is_late * bool(read.states), text
+        )
 
     def _arguments(self, read: ReadBack) -> list[str]:
         session, step = self._session, self._step
@@ -118,7 +131,10 @@ class CheckPrinter:
             else session.name(step, each)
             for each in session.parameters(read.step, is_check=True)
         ]
-        return [*found, session.name(step, step.index if read.number_of is None else read.number_of)]
+        return [
+            *found,
+            session.name(step, step.index if read.number_of is None else read.number_of),
+        ]
 
     def _agreement(self, read: ReadBack, mark: Mark) -> Check:
         arguments = self._arguments(read)
@@ -129,13 +145,18 @@ class CheckPrinter:
 
     def _lookup(self, read: ReadBack) -> Check:
         arguments = self._arguments(read)
-        call = self._client.call(self._read(read, "find", "if {} then n else none"), ", ".join(arguments))
+        call = self._client.call(
+            self._read(read, "find", "if {} then n else none"), ", ".join(arguments)
+        )
         head = f"acknowledged {self._operation} by {arguments[-1]} appears"
         if read.is_removed:
-            return self._check(f"no {head} in {call} {self._within}", f"removes it from {read.step.label}")
+            return self._check(
+                f"no {head} in {call} {self._within}", f"removes it from {read.step.label}"
+            )
         within = f"within {_REDELIVERY}" if read.is_late else self._within
         states = "".join(
-            f", with `{e.place[-1]}` {'set' if e.value is None else literal(e.value)}" for e in read.states
+            f", with `{e.place[-1]}` {'set' if e.value is None else literal(e.value)}"
+            for e in read.states
         )
         text = f"every {head} at least once in {call} {within}"
         return self._check(text, f"is shown by {read.step.label}{states}", is_wait=read.is_late)
@@ -145,14 +166,23 @@ class CheckPrinter:
         action, place = self._session.action(step, listing.query), f"a row in {step.label}"
         if listing.column is not None:
             returns = f"{json_field(step, listing.column)} or none"
-            call = self._client.call(self._client.declare(f"{name}s", f"() {action} returns {returns}"))
+            call = self._client.call(
+                self._client.declare(f"{name}s", f"() {action} returns {returns}")
+            )
             yield from self._rows(self._row(listing.row, listing.number_of), call, place, listing)
         elif not self._write.reads:
             returns = f'distinct(captures({text_of(step)}, "[0-9]{{{{7}}}}"))'
-            call = self._client.call(self._client.declare(f"{name}s", f"() {action} returns {returns}"))
-            head = f"acknowledged {self._operation} by {self._row(NUMBER, listing.number_of)} appears"
+            call = self._client.call(
+                self._client.declare(f"{name}s", f"() {action} returns {returns}")
+            )
+            head = (
+                f"acknowledged {self._operation} by {self._row(NUMBER, listing.number_of)} appears"
+            )
             text = f"no {head}" if listing.is_removed else f"every {head} at least once"
-            yield self._check(f"{text} in {call} {self._within}", f"{'removes' if listing.is_removed else 'leaves'} {place}")
+            yield self._check(
+                f"{text} in {call} {self._within}",
+                f"{'removes' if listing.is_removed else 'leaves'} {place}",
+            )
 
     def cache_fill(self) -> list[str]:
         """Return the step with which a flow reads a record before it changes it."""
@@ -163,7 +193,11 @@ class CheckPrinter:
             subject = session.script.subject(last)
             if last.index not in read.step.needs and subject is not None and not is_read_anyway:
                 is_twin = self._twin(read) is not None
-                name = self._read(read, "shows", "{}") if is_twin else self._read(read, "find", "if {} then n else none")
+                name = (
+                    self._read(read, "shows", "{}")
+                    if is_twin
+                    else self._read(read, "find", "if {} then n else none")
+                )
                 values = [*session.parameters(read.step, is_check=True), subject]
                 return [f"call {name}({', '.join(session.in_flow(each, last) for each in values)})"]
         return []

@@ -64,8 +64,12 @@ def _reads(lesson: Lesson) -> Iterator[Step]:
     steps = lesson.script.steps
     reached = {name for each in lesson.writes for name in each.reaches}
     doors = {each.step.door for each in lesson.writes}
-    ranked = sorted(lesson.reads, key=lambda e: (-len(lesson.reads[e]), bool(HEALTH.search(steps[e].route))))
+    ranked = sorted(
+        lesson.reads, key=lambda e: (-len(lesson.reads[e]), bool(HEALTH.search(steps[e].route)))
+    )
     for position, index in enumerate(ranked):
-        if lesson.reads[index] - reached or (position < _MAX_READS and steps[index].door not in doors):
+        if lesson.reads[index] - reached or (
+            position < _MAX_READS and steps[index].door not in doors
+        ):
             reached |= lesson.reads[index]
             yield steps[index]

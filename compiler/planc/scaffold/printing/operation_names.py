@@ -33,7 +33,11 @@ def operation_name(script: Script, step: Step) -> str:
     if step.is_read:
         if VERBS.get(last, "get") != "get":
             return f"{last}_{noun}_page"
-        return f"get_{last if last not in VERBS and not _ends_with_id(step) else noun}" if last else "get_home"
+        return (
+            f"get_{last if last not in VERBS and not _ends_with_id(step) else noun}"
+            if last
+            else "get_home"
+        )
     if verb := VERBS.get(last):
         return f"{verb}_{noun}"
     has_subject, is_singular = script.subject(step) is not None, singular(last) == last

@@ -50,7 +50,9 @@ class RequestPrinter:
         """`shared` are the headers that the client sets. `query` replaces the fields that it has."""
         if step.method == GRPC:
             return f"grpc {step.path[0]} {self._body(step.body or {}, is_typed=True)}"
-        segments = (self._inside(each, _quoted if isinstance(each, Slot) else str) for each in step.path)
+        segments = (
+            self._inside(each, _quoted if isinstance(each, Slot) else str) for each in step.path
+        )
         replaced = {each.partition("=")[0] for each in query.split("&")}
         fields = [
             f"{quote(name, safe='[]')}={self._inside(slot, _quoted)}"
@@ -59,9 +61,13 @@ class RequestPrinter:
         ]
         fields += [query] if query else []
         parts = [f'{step.method} "/{"/".join(segments)}{"?" * bool(fields)}{"&".join(fields)}"']
-        parts += (self.header(name, each) for name, each in step.headers.items() if name not in shared)
+        parts += (
+            self.header(name, each) for name, each in step.headers.items() if name not in shared
+        )
         if keyword := _KEYWORDS.get(step.encoding):
-            parts.append(f"{keyword} {self._body(step.body, is_typed=step.encoding is Encoding.JSON)}")
+            parts.append(
+                f"{keyword} {self._body(step.body, is_typed=step.encoding is Encoding.JSON)}"
+            )
         return " ".join(parts)
 
     def header(self, name: str, pieces: Pieces) -> str:
@@ -87,12 +93,18 @@ class RequestPrinter:
 
     def _given(self, given: Given) -> str:
         source = given.source
-        return f"cookie({literal(source.name)})" if isinstance(source, JarCookie) else self.value(given)
+        return (
+            f"cookie({literal(source.name)})"
+            if isinstance(source, JarCookie)
+            else self.value(given)
+        )
 
     def _body(self, value: Any, *, is_typed: bool) -> str:
         match value:
             case dict() if value:
-                fields = (f"{field_name(k)}: {self._body(v, is_typed=is_typed)}" for k, v in value.items())
+                fields = (
+                    f"{field_name(k)}: {self._body(v, is_typed=is_typed)}" for k, v in value.items()
+                )
                 return f"{{ {', '.join(fields)} }}"
             case list():
                 return f"[{', '.join(self._body(each, is_typed=is_typed) for each in value)}]"
@@ -118,7 +130,9 @@ def numbered_text(shape: str, number: str, encode: Callable[[str], str] = str) -
     """Return the string for a template, in which `number` is the name of the number."""
     marks = {NUMBER: number, INTEGER: number, DIGITS: f"{DIGITS_BASE} + int({number})"}
     parts = re.split(f"([{''.join(marks)}])", shape)
-    return '"' + "".join(f"{{{marks[e]}}}" if e in marks else _escaped(encode(e)) for e in parts) + '"'
+    return (
+        '"' + "".join(f"{{{marks[e]}}}" if e in marks else _escaped(encode(e)) for e in parts) + '"'
+    )
 
 
 def extraction(step: Step, source: Source, number: Callable[[int], str | None]) -> str:

@@ -32,7 +32,9 @@ _BEFORE_CHANGE, _BEFORE_FORM = "1s", "300ms"
 
 
 class SessionPrinter:
-    def __init__(self, lesson: Lesson, reads: Sequence[Step], names: StackNames, draft: Draft) -> None:
+    def __init__(
+        self, lesson: Lesson, reads: Sequence[Step], names: StackNames, draft: Draft
+    ) -> None:
         """`reads` are those that the plan sends besides the ones that check writes."""
         self.lesson, self.script, self._names, self._draft = lesson, lesson.script, names, draft
         script = self.script
@@ -58,7 +60,9 @@ class SessionPrinter:
                 # Values of one step, or of one flow, must differ in their names.
                 related = {*self.script.closure([step.index]), *self.script.once}
                 taken = {n for g, n in self._givens.items() if g.step in related}
-                self._givens[given] = next(e for n in range(1, 99) if (e := f"{name}_{n}".removesuffix("_1")) not in taken)
+                self._givens[given] = next(
+                    e for n in range(1, 99) if (e := f"{name}_{n}".removesuffix("_1")) not in taken
+                )
 
     # --- values -----------------------------------------------------------------------------------
 
@@ -81,12 +85,20 @@ class SessionPrinter:
         """Return what an operation takes. A write also takes what its checks need."""
         is_once = step.index in self.script.once or step not in self._used
         origins = [each.origin for each in step.slots]
-        found: list[Value] = [e for e in _givens_of(step) if is_once or e.step not in self.script.once]
+        found: list[Value] = [
+            e for e in _givens_of(step) if is_once or e.step not in self.script.once
+        ]
         found += (e.step for e in origins if isinstance(e, Unique))
-        found += (a for each in self._gives(step) * (not is_check) if (a := anchor_of(each)) is not None)
+        found += (
+            a for each in self._gives(step) * (not is_check) if (a := anchor_of(each)) is not None
+        )
         if write := self._writes.get(step.index):
             for each in write.reads:
-                found += (e for e in self.parameters(each.step, is_check=True) if not self.is_result(step, e))
+                found += (
+                    e
+                    for e in self.parameters(each.step, is_check=True)
+                    if not self.is_result(step, e)
+                )
             subject = self.script.subject(step)
             is_needed = not step.has_number or any(e.is_of_subject for e in write.footprint.marks)
             is_needed |= any(each.number_of == subject for each in write.reads)
@@ -191,16 +203,23 @@ class SessionPrinter:
         name = operation_name(self.script, step).removeprefix("get_")
         return f"{name}_answer" if gives[1:] else self._givens[gives[0]] if gives else ""
 
-    def flow(self, write: Write, name: str, before: Sequence[str], after: Sequence[str] = ()) -> tuple[str, int]:
+    def flow(
+        self, write: Write, name: str, before: Sequence[str], after: Sequence[str] = ()
+    ) -> tuple[str, int]:
         """Declare all that a write needs. Return the operation to send, and its count of numbers."""
         last = write.step
         steps = [self.script.steps[each] for each in self.script.prerequisites(last)]
-        numbers = [e for step in (*steps, last) for e in self.parameters(step) if isinstance(e, int)]
+        numbers = [
+            e for step in (*steps, last) for e in self.parameters(step) if isinstance(e, int)
+        ]
         numbers = sorted(set(numbers))
         if not steps and not after:
             return self.operation(last), len(numbers)
         # The checks of a write must not see the records that a flow goes on to change.
-        lines = [self.call_step(e, self.operation(e, "_first" * (e.index in self._writes)), last) for e in steps]
+        lines = [
+            self.call_step(e, self.operation(e, "_first" * (e.index in self._writes)), last)
+            for e in steps
+        ]
         pause = _BEFORE_FORM if all(each.is_read for each in steps) else _BEFORE_CHANGE
         lines += [*before, *[f"wait {pause}"] * bool(steps)]
         lines += [self.call_step(last, self.operation(last), last), *after]
@@ -231,9 +250,15 @@ class SessionPrinter:
             self._draft.set_up.append(call + " has code < 500" * (not set_up[1:]))
         logins = [each for each in logins if script.steps[each] in steps]
         if not logins or not (self._tokens or self.lesson.has_cookies):
-            self._draft.set_up += [client.call(self._account_flow(client, "open_session", logins, []))] if logins else []
+            self._draft.set_up += (
+                [client.call(self._account_flow(client, "open_session", logins, []))]
+                if logins
+                else []
+            )
             return []
-        return [f"auth once call {client.name}.{self._account_flow(client, 'open_session', logins, self._tokens)}()"]
+        return [
+            f"auth once call {client.name}.{self._account_flow(client, 'open_session', logins, self._tokens)}()"
+        ]
 
     def _account_flow(
         self, client: Client, name: str, indexes: Sequence[int], results: Sequence[Given]

@@ -8,7 +8,6 @@ from __future__ import annotations
 import http.client
 import re
 import shutil
-import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, nullcontext
@@ -200,7 +199,9 @@ class _Recorder:
                 service, port = each.entrance.service, each.entrance.port
                 self._show(f"recording at {each.url} (port {port} of {service})")
             if self._command is None:
-                prompt = "use the application there, then press Enter; without a request, planc guesses"
+                prompt = (
+                    "use the application there, then press Enter; without a request, planc guesses"
+                )
                 await_enter(cluster, partial(self._show, prompt))
             else:
                 variables = address_variables(self._addresses(cluster))

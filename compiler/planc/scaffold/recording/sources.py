@@ -27,7 +27,9 @@ def recorder_for(
         return lambda _: recording
     if command is not None:
         RecordedCommand(root, command)
-    elif not _has_person() or not any(e.port for e in published_entries(stack, long_running(stack))):
+    elif not _has_person() or not any(
+        e.port for e in published_entries(stack, long_running(stack))
+    ):
         return None
 
     def live(observer: StackObserver) -> Recording:

@@ -6,7 +6,6 @@ in TIME_WAIT.
 
 from __future__ import annotations
 
-from typing import Any
 import contextlib
 import ipaddress
 import os
@@ -14,6 +13,7 @@ import struct
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from planc_vocabulary.system_calls.resources import TICKS_PER_SECOND, seconds_since_boot
 
