@@ -64,6 +64,6 @@ class StackPlan:
             yield from (f"extend {self._names.group(name)} {{", "job", "}", "")
         if draft.variables:
             yield f"# A run takes {' and '.join(draft.variables)} from the environment."
-        for each in (*draft.clients, *draft.workloads):
-            yield from each.lines()
+        yield from (line for each in draft.clients for line in each.lines())
+        yield from (line for each in draft.workloads for line in each.lines())
         yield from (*comments, *scenarios)

@@ -22,8 +22,9 @@ def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
     rejected = [each for entry in facts.entries for each in entry.rejected]
     if broken := [each.label for each, status in rejected if status >= 500 and _is_valid(each)]:
         yield f"an answer without a server error to {', '.join(broken)}"
-    for each in (facts, *facts.entries, *facts.lessons):
-        yield from each.doubts
+    yield from facts.doubts
+    yield from (each for entry in facts.entries for each in entry.doubts)
+    yield from (each for lesson in facts.lessons for each in lesson.doubts)
     failed = (each.write.step.label for each in draft.checks if each.failure)
     yield from (f"the checks of {each} passing without faults" for each in failed)
 

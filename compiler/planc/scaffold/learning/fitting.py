@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from urllib.parse import quote
 import itertools
 import re
 import time
@@ -51,11 +52,7 @@ class Fitter:
         ):
             if step.index in script.account:
                 self._open(step, own_passwords=own_passwords)
-            elif (
-                step.index in script.repeats
-                or DISRUPTIVE.search(step.route)
-                and not step.has_number
-            ):
+            elif step.index in script.repeats or _is_disruptive(step):
                 continue
             elif self._changes_account(step):
                 self.left_out.append((step, "it may change the account"))
@@ -215,11 +212,20 @@ class Fitter:
                 is_open = fixed in slot.options and not SECRET.search(slot.name)
                 if is_constant and is_open and isinstance(slot.options[0], Given):
                     slot.choose(fixed)
+            step.path = [
+                quote(e.recorded) if isinstance(e, Slot) and isinstance(e.origin, Fixed) else e
+                for e in step.path
+            ]
 
 
 def _passwords(step: Step) -> list[Credential]:
     origins = (each.origin for each in step.body_slots if PASSWORD.search(each.name))
     return [each for each in origins if isinstance(each, Credential)]
+
+
+def _is_disruptive(step: Step) -> bool:
+    """Return whether a step may end the session or empty the database."""
+    return bool(DISRUPTIVE.search(step.route)) and not step.has_number and not any(slots_of(step.path))
 
 
 def _is_locked(refusal: Refusal) -> bool:

@@ -16,8 +16,8 @@ from planc.scaffold.recording.exchanges import Exchange
 from planc.scaffold.request_templates import DISRUPTIVE
 from planc.scaffold.stores.system_stores import SystemStores
 
-Reach = Callable[[Callable[[], object]], frozenset[str]]
-"""Calls a function, and returns the services that received packets meanwhile."""
+Reach = Callable[[], Callable[[], frozenset[str]]]
+"""Starts to count packets. Its result returns the services that have received any since."""
 _MAX_READS = 12
 _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 """More writes than a scenario sends, and the time for them: with footprints, and without."""
@@ -79,17 +79,18 @@ class Learner:
 
     def _reached_by(self, step: Step) -> frozenset[str] | None:
         """Return the services that a step reaches twice, or None if it fails."""
-        found, refusals = [], []
+        found = []
         for _ in range(2):
             visit = self._replayer.session.copy()
-            refusals.append(self._replayer.run(visit, self._script.prerequisites(step)))
-            began = time.monotonic()
-            found.append(
-                self._reach(lambda v=visit: refusals.append(self._replayer.run(v, [step.index])))
-            )
+            refusal = self._replayer.run(visit, self._script.prerequisites(step))
+            reached, began = self._reach(), time.monotonic()
+            if refusal or self._replayer.run(visit, [step.index]):
+                return None
+            seconds = time.monotonic() - began
+            found.append(reached())
             self.lesson.has_cookies |= bool(visit.cookies)
-        self.lesson.slowest = max(self.lesson.slowest, time.monotonic() - began)
-        return None if any(refusals) else found[0] & found[1]
+        self.lesson.slowest = max(self.lesson.slowest, seconds)
+        return found[0] & found[1]
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
         self._has_worker = has_worker

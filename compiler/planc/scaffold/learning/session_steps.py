@@ -46,12 +46,14 @@ class _Learning:
         nodes = running_nodes(order.services, groups)
         self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
         self._networks = networks = self._closing.enter_context(closing(NodeNetworks(nodes)))
-        self._grpc: dict[Door, Any] = {}
+        self._grpc: dict[Door, Callable[[SentRequest], Answer]] = {}
         self.facts = facts = StackFacts(is_observed=True, published=order.published)
         doors = dict.fromkeys(each.door for each in order.exchanges)
         entries = [Entry(each.service, each.port, each.host) for each in doors]
         responding(entries, self._addresses, networks, STARTS_WITHIN)
         facts.start_seconds, facts.start_work = networks.ages(), networks.cpu_seconds()
+        by_service = dict(zip(order.services, groups, strict=True))
+        self._stores = self._closing.enter_context(closing(SystemStores(by_service)))
         self.learners = [
             Learner(each, self._send, self._reach, facts.notes)
             for each in sessions_of(order.exchanges)
@@ -59,8 +61,6 @@ class _Learning:
         ]
         networks.sample()
         facts.links = sorted(networks.links)
-        by_service = dict(zip(order.services, groups, strict=True))
-        self._stores = self._closing.enter_context(closing(SystemStores(by_service)))
         self.workers = [each for each in facts.workers if each not in {e.service for e in doors}]
         for each in self.learners:
             each.prepare(self._stores, has_worker=bool(self.workers))
@@ -73,18 +73,21 @@ class _Learning:
 
             if door not in self._grpc:
                 sender = GrpcSender(address, door, time.monotonic() + _MAX_SECONDS)
-                self._grpc[door] = self._closing.enter_context(closing(sender))
-            return self._grpc[door].exchange(request)
+                self._grpc[door] = self._closing.enter_context(closing(sender)).exchange
+            return self._grpc[door](request)
         try:
             return HttpSender(address, door, time.monotonic() + TIMEOUT).exchange(request)
         except (OSError, ValueError, HTTPException):
             return Answer(0)
 
-    def _reach(self, action: Callable[[], object]) -> frozenset[str]:
+    def _reach(self) -> Callable[[], frozenset[str]]:
         before = self._networks.received()
-        action()
-        self._networks.sample()
-        return frozenset(e for e, count in self._networks.received().items() if count > before[e])
+
+        def reached() -> frozenset[str]:
+            self._networks.sample()
+            return frozenset(e for e, n in self._networks.received().items() if n > before[e])
+
+        return reached
 
     def conclude(self, groups: Sequence[Any]) -> StackFacts:
         facts, order, networks = self.facts, self._order, self._networks

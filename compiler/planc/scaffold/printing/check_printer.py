@@ -66,8 +66,8 @@ class CheckPrinter:
                 mark,
             )
         for read in self._write.reads:
-            if mark := self._twin(read):
-                yield self._agreement(read, mark)
+            if twin := self._twin(read):
+                yield self._agreement(read, twin)
             elif not marks or (read.is_late and read.states):
                 yield self._lookup(read)
         if (listing := self._write.listing) and listing.is_whole and not marks:
