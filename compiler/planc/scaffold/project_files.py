@@ -225,9 +225,15 @@ def unused_folder(root: Path, name: str) -> str:
 
 
 def _compile(root: Path, project: StackProject, text: str) -> None:
-    build = Build(EditedInputs(str(root), {project.plan_path: text}), None, project.config)
-    build.model(project.plan_path)
+    project.errors, project.sources = errors_in(root, project.config, project.plan_path, text)
+
+
+def errors_in(
+    root: Path, config: Config, path: str, text: str
+) -> tuple[Diagnostics, dict[str, SourceFile]]:
+    """Return the errors of a plan that is not saved, and the files that they refer to."""
+    build = Build(EditedInputs(str(root), {path: text}), None, config)
+    build.model(path)
     errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
-    project.errors = Diagnostics(errors)
     spans = [each.span for each in errors] + [e.span for each in errors for e in each.related]
-    project.sources = {span.path: build.source(span.path) for span in spans}
+    return Diagnostics(errors), {span.path: build.source(span.path) for span in spans}

@@ -247,7 +247,23 @@ def _describe(folder: Path, project: StackProject) -> None:
 
 
 def _add_to_plan(folder: Path, project: StackProject) -> None:
-    raise NotImplementedError
+    from planc.atomic_write import write_atomically
+    from planc.scaffold.plan_additions import add_to_existing
+    from planc.scaffold.plan_syntax import printable
+
+    text, lines = add_to_existing(Path(os.path.abspath(folder)), project)
+    _write(folder, {name: each.encode() for name, each in project.files.items()}, _IF_EXISTS)
+    if text is not None:
+        path = folder / project.plan_path
+        try:
+            write_atomically(path, text)
+        except OSError as error:
+            raise UsageError(
+                f"cannot write `{path}`: {error.strerror}; it is unchanged",
+                "check the permissions and the free space of the folder",
+            ) from error
+        print(f"changed {path}")
+    print(*map(printable, lines), sep="\n")
 
 
 def _observe(

@@ -17,7 +17,7 @@ from urllib.parse import parse_qsl, unquote
 
 from planc.scaffold.learning.bodies import CONTENT_TYPES, decoded
 from planc.scaffold.learning.credentials import LOGIN, LONG, PASSWORD, SECRET, Credentials
-from planc.scaffold.learning.nouns import ID, field_noun, path_noun
+from planc.scaffold.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.origins import EarlierSteps, Use
 from planc.scaffold.learning.repetitions import fold_repetitions
@@ -83,6 +83,8 @@ class _Binder:
         self._passwords = [_passwords(each.request) for each in exchanges]
         self._headers = [pair for each in exchanges for pair in each.request.headers]
         self._literal_paths: set[tuple[str, ...]] = set()
+        self._named: dict[tuple[str, ...], Slot] = {}
+        """The ids in earlier paths. A path goes on naming the same record until that is deleted."""
         self._has_written = False
         self._index = 0
         self._use = Use("", "")
@@ -109,6 +111,8 @@ class _Binder:
         if is_login or (passwords and (is_reused or not self._has_written)):
             script.account.append(index)
             script.sign_ups |= {index} if is_reused and not is_login else set()
+        if request.method == "DELETE" or "delete" in map(VERBS.get, path_words(segments)):
+            self._named.clear()
         self._has_written |= step.has_number and index not in script.account
         self._earlier.add(step, is_account=index in script.account)
         return True
@@ -152,10 +156,13 @@ class _Binder:
         for at, part in enumerate(parts):
             value, noun, prefix = unquote(part), path_noun(found), tuple(parts[: at + 1])
             is_key = method == "PUT" and at > 0 and not any(parts[at + 1 :])
-            use = Use(value, "id", noun, is_id=any(map(str.isdigit, value)))
+            lead = f"/{parts[at - 1]}/" if at else "/"
+            use = Use(value, "id", noun, is_id=any(map(str.isdigit, value)), lead=lead)
             options: list[Origin | Repeat] = []
             # A part that was there before any response had it belongs to the route.
-            if value and prefix not in self._literal_paths:
+            if known := self._named.get(prefix):
+                options += known.options[:-1]
+            elif value and value not in VERBS and prefix not in self._literal_paths:
                 typed = self._earlier.typed(use)
                 options += [Repeat(typed[1])] if typed else []
                 options += self._earlier.given(use, self._script.sign_ups)
@@ -163,6 +170,8 @@ class _Binder:
                 options += [Unique(self._index, shape_of(value) or INTEGER)]
             if options or self._credentials.is_secret("", value):
                 found.append(Slot(noun, value, [*options, self._as_recorded("", value)]))
+                if isinstance(slot := found[-1], Slot) and isinstance(slot.options[0], Given):
+                    self._named[prefix] = slot
             else:
                 found.append(part)
                 self._literal_paths.add(prefix)

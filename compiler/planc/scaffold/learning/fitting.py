@@ -120,7 +120,15 @@ class Fitter:
                 succeeded.append(visit)
             return None
 
+        typed = {e: e.options[0] for e in step.slots if isinstance(e.options[0], Unique)}
         if (refusal := self._search(step, attempt)) is None:
+            # A text that stays the same may be the key under which a replay overwrites another.
+            fixed = [each for each in typed.items() if each[0].options[0] is not each[1]]
+            for slot, option in fixed if fixed[1:] else ():
+                with ExitStack() as undo:
+                    _choose(slot, option, undo)
+                    if attempt() is None:
+                        undo.pop_all()
             return True
         if succeeded and script.subject(step) is None:
             script.one_time.append(step.index)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 from urllib.parse import unquote
@@ -23,8 +23,8 @@ from planc.scaffold.recording.exchanges import Answer, header
 from planc.scaffold.request_templates import NUMBER, Place, leaves, part_at
 from planc_runtime.plan.html_forms import field_value
 
-_MAX_DISTANCE = 2000
-"""The most characters between a typed text and the id of its record."""
+_MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
+"""The most characters between a typed text and the id of its record: in a row, and in an option."""
 _MAX_OCCURRENCES = 20
 _CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
 _SUFFIX = re.compile(r"/[a-z_-]+")
@@ -40,6 +40,8 @@ class Offer:
     is_text: bool = True
     depth: int = 0
     """How far it lies from what the response is about."""
+    is_certain: bool = False
+    """Whether it is a link to the same route, or the option whose label is a typed text."""
 
 
 @dataclass(frozen=True)
@@ -101,8 +103,8 @@ class Page:
                 return found[-is_last] if found else None
         return None
 
-    def offers(self, value: str, name: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
-        """Yield the places that have a value, which a later request sends under a name."""
+    def offers(self, value: str, name: str, lead: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
+        """Yield the places that have a value. A later request sends it as `name`, or after `lead`."""
         for cookie, text in self.cookies.items():
             if unquote(text) == unquote(value):
                 yield Offer(JarCookie(cookie), cookie, depth=1)
@@ -112,7 +114,7 @@ class Page:
         for at in _occurrences(value, self.location):
             if found := _context(self.location, at, value):
                 noun = path_noun(self.location[:at].split("/")[-3:])
-                nouns = frozenset({noun, self._noun})
+                nouns = frozenset({noun or self._noun})
                 yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=2)
         if self.json is not None:
             yield from self._json_offers(value, anchors)
@@ -120,7 +122,10 @@ class Page:
             names = [name, *(e for e in _names_near(self.text, value) if e != name)]
             fields = (e for e in names if e in self.text and field_value(self.text, e) == value)
             yield from (Offer(FormField(each), each) for each in fields)
-            yield from self._text_offers(value, anchors)
+            links = list(self._text_offers(value, anchors, lead)) if lead else []
+            yield from (replace(each, is_certain=True) for each in links)
+            others = () if links else self._text_offers(value, anchors)
+            yield from (replace(each, is_certain=each.is_certain and not lead) for each in others)
 
     def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
@@ -139,19 +144,23 @@ class Page:
 
     def _text_offers(self, value: str, anchors: Sequence[Anchor], key: str = "") -> Iterator[Offer]:
         """Yield the patterns that find a value in a link or an attribute, nearest first."""
-        found: list[tuple[int, Offer]] = []
+        found: list[tuple[int, Anchor, Offer]] = []
         for at in _occurrences(value, self.text):
             if not (context := _context(self.text, at, value)) or key not in context[0]:
                 continue
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
-            if len(value) >= 16 and not name:
-                found.append((_MAX_DISTANCE, Offer(TextPart(pattern), name, depth=8)))
+            if len(value) >= 16 and not name and re.findall(pattern, self.text)[0] == value:
+                yield Offer(TextPart(pattern), name, depth=10)
             for anchor in anchors:
                 for distance, source in self._anchored(at, before, pattern, anchor):
-                    nouns = frozenset({noun, anchor.noun})
-                    found.append((distance, Offer(source, name, nouns, depth=9)))
-        yield from (offer for _, offer in sorted(found, key=lambda each: each[0])[:2])
+                    is_label = before.startswith("value") and distance < _LABEL_DISTANCE
+                    offer = Offer(source, name, frozenset({noun, anchor.noun}), True, 9, is_label)
+                    found.append((distance, anchor, offer))
+        # A row also shows the older records that its own record refers to.
+        latest = max((anchor for _, anchor, _ in found), key=lambda e: e.step, default=None)
+        found.sort(key=lambda e: (not e[2].is_certain, e[1].noun != (latest and latest.noun), e[0]))
+        yield from (offer for _, _, offer in found[:2])
 
     def _anchored(
         self, at: int, before: str, pattern: str, anchor: Anchor
@@ -160,6 +169,8 @@ class Page:
         start = min(starts, key=lambda each: abs(each - at), default=None)
         if start is None or (distance := abs(start - at)) > _MAX_DISTANCE:
             return
+        if before in self.text[min(start, at) : max(start, at - len(before))]:
+            return  # The link of another record lies between them.
         limit = 100 * (distance // 70 + 2)
         # A message above the list may repeat the text, and is followed by another record's link.
         is_last = start != starts[0]

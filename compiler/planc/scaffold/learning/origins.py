@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from planc.scaffold.learning.nouns import ID, field_noun, path_noun
+from planc.scaffold.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
 from planc.scaffold.learning.offers import Anchor, Offer, Page
 from planc.scaffold.learning.steps import (
     Fixed,
@@ -41,6 +41,8 @@ class Use:
     names_record: bool = False
     """Whether the path of the request has an id."""
     is_secret: bool = False
+    lead: str = ""
+    """What precedes it in a path, such as `/edit/`."""
 
     @property
     def is_distinctive(self) -> bool:
@@ -54,12 +56,14 @@ class EarlierSteps:
         self._typed: dict[str, list[tuple[Step, Slot]]] = {}
 
     def add(self, step: Step, *, is_account: bool) -> None:
-        noun = path_noun(step.path)
+        noun, words = path_noun(step.path), path_words(step.path)
+        is_update = "update" in map(VERBS.get, words[-1:]) or step.method == "PATCH"
+        is_update |= isinstance(step.path[-1], Slot) and _is_bound(step.path[-1])
         self._steps.append((step, Page(step.answer, noun)))
         for slot in step.slots:
             if isinstance(slot.options[0], Unique) and isinstance(slot.recorded, str):
                 self._typed.setdefault(slot.recorded, []).append((step, slot))
-                if not is_account and len(slot.recorded) > 2:
+                if not is_account and not is_update and len(slot.recorded) > 2:
                     self._anchors.append(Anchor(step.index, slot.recorded, noun))
 
     def typed(self, use: Use) -> tuple[Step, Slot] | None:
@@ -98,20 +102,21 @@ class EarlierSteps:
         # A response that repeats an id of its own request does not supply it.
         sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
         nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
-        for offer in page.offers(use.value, use.name, anchors):
+        is_word = not any(map(str.isdigit, use.value)) and not use.is_distinctive
+        for offer in page.offers(use.value, use.name, use.lead, anchors):
             is_field = isinstance(offer.source, FormField) and offer.name == use.name
-            if is_field and not use.is_id:
+            is_in_text = isinstance(offer.source, TextPart)
+            if (is_field and not use.is_id) or (offer.is_certain and not is_word):
                 yield offer
-            elif use.is_distinctive:
-                if not sent or isinstance(offer.source, JarCookie):
-                    yield offer
+            elif use.is_distinctive or (is_word and offer.name == "id" and use.lead):
+                is_new = not sent or isinstance(offer.source, JarCookie)
+                yield from [offer] if is_new and not (is_word and is_in_text) else ()
+            elif is_word and (sent or is_in_text):
+                continue
             elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):
-                is_read = step.is_read and not isinstance(offer.source, TextPart)
-                if use.noun in left or not is_read:
+                if use.noun in left or is_in_text or not step.is_read:
                     yield replace(offer, nouns=left)
-            elif is_field or (
-                offer.name == use.name and use.names_record and _is_version(step, use)
-            ):
+            elif is_field or (offer.name == use.name and use.names_record and _is_version(step, use)):
                 yield offer
 
 
@@ -126,17 +131,15 @@ def _is_version(step: Step, use: Use) -> bool:
 
 
 def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[object, ...]:
+    """A token comes from the latest page, and an id from the write that has made it."""
     if isinstance(offer.source, FormField) and not use.is_id:
-        return 0, offer.name != use.name, -step.index
+        return 1, offer.name != use.name, -step.index
     if isinstance(offer.source, JarCookie):
-        return 1, False, -step.index
-    is_other = not use.is_distinctive and use.noun not in offer.nouns
-    return (
-        2 + is_other,
-        is_sign_up,
-        offer.depth > 7,
-        step.is_read,
-        offer.depth > 3,
-        -step.index,
-        offer.depth,
-    )
+        return 2, False, -step.index
+    if offer.is_certain and not use.lead and use.value.isdigit():
+        return 0, False, -step.index
+    is_other = not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
+    is_far = offer.depth > 7, step.is_read, offer.depth > 3
+    anchor = offer.source.anchor if isinstance(offer.source, TextPart) else None
+    age = (-step.index, 0) if anchor is None else (-anchor, step.index)
+    return 3 + is_other, is_sign_up, *is_far, *age, offer.depth
