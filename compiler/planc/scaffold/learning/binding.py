@@ -228,7 +228,8 @@ class _Binder:
             for each in slot.options:
                 if isinstance(each, Repeat) and each.slot in earlier:
                     slot.choose(each)
-        if not step.has_number and not step.is_read:
+        fields = [*step.body_slots, *(each for _, each in step.query)]
+        if not any(isinstance(each.options[0], Unique) for each in fields) and not step.is_read:
             numbers = [e for e in step.body_slots if isinstance(e.options[0], Fixed)]
             numbers.sort(key=lambda each: (each.name != "id", bool(ID.fullmatch(each.name))))
             varied = ((e, o) for e in numbers for o in e.options if isinstance(o, Unique))

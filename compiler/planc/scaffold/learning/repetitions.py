@@ -14,6 +14,7 @@ from planc.scaffold.learning.steps import (
     TextPart,
     Unique,
     anchor_of,
+    slots_of,
 )
 from planc.scaffold.request_templates import leaves
 
@@ -67,4 +68,6 @@ def _signature(step: Step, *, is_account: bool) -> object:
 
     body = tuple((place, mask(each)) for place, each in leaves(step.body))
     query = tuple((name, mask(each)) for name, each in step.query)
-    return step.door, step.label, query, body, tuple(step.headers), len(step.slots)
+    # A PUT that chooses a new key is no repetition of one that names an old record.
+    keys = tuple(isinstance(each.options[0], Unique) for each in slots_of(step.path))
+    return step.door, step.label, keys, query, body, tuple(step.headers), len(step.slots)
