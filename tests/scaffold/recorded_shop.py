@@ -1,127 +1,146 @@
-"""A small shop that uses what a recording must cope with. Run it with a port to serve on it."""
+"""A shop with forms, a JSON API and GraphQL, whose conventions a learner must follow.
 
-from __future__ import annotations
-
-import base64
-import gzip
-import hashlib
-import json
-import sys
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-
-PAGE = """<!doctype html><link rel="stylesheet" href="/style.css"><img src="/logo">
-<form method="post" action="/login"><input type="hidden" name="csrf" value="c5rf-70ken">
-<input name="user"><input name="password" type="password"><button>Log in</button></form>
+It keeps its data in its node's folder, so it also runs on `sim`.
 """
-LARGE = 9 * 10**6
+
+import asyncio
+import json
+import re
+from base64 import b64encode
+from urllib.parse import parse_qsl
+
+ADMIN_PASSWORD, API_KEY = "seeded-Secret-1", "key-0f3a9c27d1"
 
 
-class Shop(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    arrived, release = threading.Semaphore(0), threading.Event()
+class Shop:
+    def __init__(self, state=None):
+        self.state = state or {"users": {"admin": ADMIN_PASSWORD}, "rows": {}, "serials": {}, "keys": {}}
+        self.rows, self.tokens = self.state["rows"], {}
 
-    def do_GET(self) -> None:
-        match self.path.partition("?")[0]:
-            case "/" | "/home":
-                self.answer(200, PAGE.encode(), "text/html; charset=utf-8")
-            case "/style.css":
-                self.answer(200, b"p {}", "text/css")
-            case "/logo":
-                self.answer(200, b"<svg xmlns='http://www.w3.org/2000/svg'/>", "image/svg+xml")
-            case "/large":
-                self.answer(200, b"x" * LARGE, "text/plain")
-            case "/headers":
-                self.answer(200, json.dumps(dict(self.headers)).encode())
-            case "/away":
-                self.answer(302, headers=[("Location", self.path.partition("?")[2])])
-            case "/orders/41" if self.headers["If-None-Match"] == '"v1"':
-                self.answer(304, headers=[("ETag", '"v1"')])
-            case "/orders/41":
-                headers = [("ETag", '"v1"'), ("Cache-Control", "no-cache")]
-                self.answer(200, '{"item": "thé"}'.encode(), headers=headers)
-            case "/events":
-                self.begin(200, [("Content-Type", "text/event-stream"), ("Connection", "close")])
-                self.wfile.write(b"data: hello\n\n")
-                self.rfile.read()
-                self.arrived.release()
-            case "/socket":
-                self.echo_one_frame()
-            case "/old":
-                self.begin(200, [("Connection", "close")])
-                self.wfile.write(b"until the end")
+    def serial(self, kind):
+        self.state["serials"][kind] = self.state["serials"].get(kind, 0) + 1
+        return self.state["serials"][kind]
+
+    def token(self, prefix):
+        token = f"{prefix}{7919 * self.serial('token'):012x}"
+        self.tokens[token] = True
+        return token
+
+    def add(self, kind, fields):
+        row = {"id": self.serial(kind), **fields}
+        self.rows[f"{kind}/{row['id']}"] = row
+        return row
+
+    def answer(self, method, path, headers, body):
+        """Return the status, the headers and the text."""
+        if path == "/health":
+            return 200, [], "ok"
+        if path.startswith("/api/"):
+            status, value = self.api(method, path[5:], headers, json.loads(body or "{}"))
+            return status, [("content-type", "application/json")], json.dumps(value)
+        return self.page(method, path, headers, dict(parse_qsl(body)))
+
+    def api(self, method, path, headers, body):
+        users, rows = self.state["users"], self.rows
+        if path == "users":
+            is_new = users.setdefault(body["name"], body) is body and body["password"] == body["again"]
+            users[body["name"]] = body["password"]
+            return (201, {}) if is_new else (409, {})
+        if path == "sessions":
+            is_right = users.get(body["name"]) == body["password"]
+            return (200, {"data": {"token": self.token("t")}}) if is_right else (401, {})
+        given = headers.get("authorization", "")
+        basic = "Basic " + b64encode(f"admin:{ADMIN_PASSWORD}".encode()).decode()
+        is_known = given.removeprefix("Bearer ") in self.tokens or given == basic
+        if not is_known and headers.get("x-api-key") != API_KEY:
+            return 401, {}
+        match method, *path.split("/"):
+            case "POST", "graphql":
+                return 200, self.graphql(body["query"], body["variables"])
+            case "POST", "1", "boards":
+                return 201, self.add("board", body)
+            case "POST", "1", "boards", board, "cards" if f"board/{board}" in rows:
+                if body["colour"] not in ("red", "blue"):
+                    return 422, {"colour": "unknown"}
+                if (key := headers.get("idempotency-key")) not in self.state["keys"] or not key:
+                    self.state["keys"][key] = self.add("card", {**body, "board_id": int(board), "version": 1})
+                return 201, self.state["keys"][key]
+            case "GET", "1", "boards", board if f"board/{board}" in rows:
+                return 200, rows[f"board/{board}"]
+            case _, "1", "boards", board, "cards", card:
+                return self.card(method, int(board), f"card/{card}", body)
+        return 404, {}
+
+    def card(self, method, board, key, body):
+        if (row := self.rows.get(key)) is None or row["board_id"] != board:
+            return 404, {}
+        if method == "PUT" and body["version"] != row["version"]:
+            return 409, {}
+        if method == "DELETE":
+            return 200, self.rows.pop(key)
+        row |= {**body, "version": row["version"] + 1} if method == "PUT" else {}
+        return 200, row
+
+    def graphql(self, query, variables):
+        if query.startswith("mutation"):
+            if variables["size"] not in ("S", "L"):
+                return {"errors": [{"message": "no such size"}]}
+            return {"data": {"addShirt": {"id": str(self.add("shirt", variables)["id"])}}}
+        return {"data": {"shirt": self.rows.get(f"shirt/{variables['id']}")}}
+
+    def page(self, method, path, headers, form):
+        session = dict(re.findall(r"(\w+)=(\w+)", headers.get("cookie", ""))).get("sid")
+        field = f'<input value="{self.token("c")}" type=hidden name="csrf_token">'
+        if method == "POST" and not self.tokens.pop(form.get("csrf_token"), False):
+            return 403, [], "stale form"
+        if path == "/login" and form.get("password") == ADMIN_PASSWORD:
+            return 302, [("location", "/notes"), ("set-cookie", f"sid={self.token('s')}; Path=/")], ""
+        if path == "/login":
+            return 200, [], field
+        if session not in self.tokens:
+            return 302, [("location", "/login")], ""
+        match method, *path[1:].split("/"):
+            case "GET", "notes":
+                notes = [row for key, row in self.rows.items() if key.startswith("note/")][:-21:-1]
+                links = (f'<li><a href="/notes/{e["id"]}/edit">{e["title"]}</a></li>' for e in notes)
+                return 200, [], "".join(links) + field
+            case "POST", "notes":
+                self.add("note", {"title": form["title"]})
+            case "GET", "notes", note, "edit" if f"note/{note}" in self.rows:
+                return 200, [], f'<input name="title" value="{self.rows[f"note/{note}"]["title"]}">{field}'
+            case "POST", "notes", note, "edit" if f"note/{note}" in self.rows:
+                self.rows[f"note/{note}"]["title"] = form["title"]
+            case "POST", "notes", note, "delete" if f"note/{note}" in self.rows:
+                del self.rows[f"note/{note}"]
             case _:
-                self.answer(404, b"{}")
-
-    def do_POST(self) -> None:
-        if self.path == "/refused":
-            self.answer(413, b"{}", headers=[("Connection", "close")])
-            return
-        body = self.body()
-        if self.path == "/login":
-            cookies = [("Set-Cookie", "session=5e55i0n; HttpOnly"), ("Set-Cookie", "theme=dark")]
-            location = ("Location", f"http://{self.headers['Host']}/home")
-            self.answer(303, headers=[*cookies, location])
-        elif self.path == "/broken":
-            self.close_connection = True
-        else:
-            if self.path == "/slow":
-                self.arrived.release()
-                self.release.wait()
-            data = gzip.compress(json.dumps({"id": 41, "bytes": len(body)}).encode())
-            headers = [("Content-Encoding", "gzip"), ("Transfer-Encoding", "chunked")]
-            self.begin(201, [("Content-Type", "application/json"), *headers])
-            for chunk in (data[:9], data[9:], b""):
-                self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
-
-    def do_DELETE(self) -> None:
-        self.answer(204)
-
-    do_HEAD, do_PUT = do_GET, do_POST
-
-    def body(self) -> bytes:
-        if not self.headers["Transfer-Encoding"]:
-            return self.rfile.read(int(self.headers["Content-Length"] or 0))
-        body = b""
-        while chunk := self.rfile.read(int(self.rfile.readline(), 16) + 2)[:-2]:
-            body += chunk
-        return body
-
-    def echo_one_frame(self) -> None:
-        key = self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
-        accept = base64.b64encode(hashlib.sha1(key.encode()).digest()).decode()
-        upgrade = [("Upgrade", "websocket"), ("Connection", "Upgrade")]
-        self.begin(101, [*upgrade, ("Sec-WebSocket-Accept", accept)])
-        size, mask = self.rfile.read(2)[1] & 127, self.rfile.read(4)
-        data = bytes(each ^ mask[at % 4] for at, each in enumerate(self.rfile.read(size)))
-        self.wfile.write(bytes([0x81, size]) + data + b"\x88\x00")
-        self.close_connection = True
-
-    def answer(
-        self,
-        status: int,
-        body: bytes = b"",
-        kind: str = "application/json",
-        headers: list[tuple[str, str]] | None = None,
-    ) -> None:
-        framing = [("Content-Type", kind)] * bool(body) + [("Content-Length", str(len(body)))]
-        self.begin(status, [*(headers or []), *framing * (status not in (204, 304))])
-        if self.command != "HEAD":
-            self.wfile.write(body)
-
-    def begin(self, status: int, headers: list[tuple[str, str]]) -> None:
-        self.send_response_only(status)
-        for name, value in headers:
-            self.send_header(name, value)
-        self.end_headers()
-
-    def log_message(self, format: str, *args: object) -> None:
-        pass
+                return 404, [], "no such page"
+        return 303, [("location", "/notes")], ""
 
 
-class Server(ThreadingHTTPServer):
-    request_queue_size = 128
+async def main(node):
+    file = node.data / "state.json"
+    shop = Shop(json.loads(file.read_text()) if file.exists() else None)
+    kept = {}
 
+    async def serve(reader, writer):
+        try:
+            first, *lines = (await reader.readuntil(b"\r\n\r\n")).decode().strip().split("\r\n")
+            headers = {k.lower(): v for k, _, v in (each.partition(": ") for each in lines)}
+            body = await reader.readexactly(int(headers.get("content-length", 0)))
+            method, path, _ = first.split()
+            status, fields, text = shop.answer(method, path, headers, body.decode())
+            if method != "GET":
+                # The bug: a record is saved only as it was created.
+                kept.update(json.loads(json.dumps({k: v for k, v in shop.rows.items() if k not in kept})))
+                rows = kept if node.params["forgets"] else shop.rows
+                file.write_text(json.dumps({**shop.state, "rows": rows}))
+            fields += [("content-length", len(text)), ("connection", "close")]
+            head = "".join(f"{name}: {value}\r\n" for name, value in fields)
+            writer.write(f"HTTP/1.1 {status} X\r\n{head}\r\n{text}".encode())
+            await writer.drain()
+        except (OSError, asyncio.IncompleteReadError):
+            pass
+        writer.close()
 
-if __name__ == "__main__":
-    Server((sys.argv[2] if sys.argv[2:] else "127.0.0.1", int(sys.argv[1])), Shop).serve_forever()
+    server = await asyncio.start_server(serve, node.address, node.ports["http"])
+    await server.serve_forever()

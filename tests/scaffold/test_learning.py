@@ -1,0 +1,223 @@
+"""A recording becomes a plan that passes on its application, and that has none of its secrets."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from base64 import b64encode
+from dataclasses import replace
+from pathlib import Path
+from urllib.parse import urlencode
+
+import pytest
+from tests.scaffold import recorded_shop
+from tests.scaffold.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
+
+from planc.cli.main import main
+from planc.scaffold.learning import write_trials
+from planc.scaffold.learning.learner import Learner
+from planc.scaffold.plan_summary import summary_lines
+from planc.scaffold.recording.exchanges import Answer, Door, Exchange, SentRequest
+from planc.scaffold.stack_facts import StackFacts
+from planc.scaffold.stack_plan import StackPlan
+from planc.scaffold.stores.system_stores import SystemStores
+from planc_vocabulary.compose.loader import load_stack
+
+DOOR = Door("web", 8000)
+SERVICE = """service shop {
+  python "recorded_shop:main"
+  ports http 8000
+  ready GET "/health" on http within 5s
+  param forgets = false
+}
+cluster web {
+  nodes 1 of shop
+}"""
+OWN_PASSWORD = "my-own-Password"
+
+
+def sender(shop: Shop):
+    def send(door: Door, request: SentRequest) -> Answer:
+        status, headers, text = shop.answer(
+            request.method, request.target, dict(request.headers), request.body.decode()
+        )
+        return Answer(status, tuple(headers), text)
+
+    return send
+
+
+class Person:
+    def __init__(self) -> None:
+        self.send, self.headers, self.exchanges = sender(Shop()), {}, []
+
+    def __call__(self, method: str, path: str, body: str = "", **headers: str) -> Answer:
+        fields = {**self.headers, **{k.replace("_", "-"): v for k, v in headers.items()}}
+        request = SentRequest(method, path, tuple(fields.items()), body.encode())
+        answer = self.send(DOOR, request)
+        self.exchanges.append(Exchange(DOOR, request, answer))
+        if cookie := dict(answer.headers).get("set-cookie"):
+            self.headers["cookie"] = cookie.partition(";")[0]
+        return answer
+
+    def api(self, method: str, path: str, body: object = None, **headers: str):
+        text = "" if body is None else json.dumps(body)
+        return json.loads(self(method, f"/api/{path}", text, content_type="application/json", **headers).text)
+
+    def submit(self, page: str, action: str, **fields: str) -> None:
+        token = re.search(r'value="(c\w+)"', self("GET", page).text)[1]
+        body = urlencode({"csrf_token": token, **fields})
+        self("POST", action, body, content_type="application/x-www-form-urlencoded")
+
+
+def forms(person: Person) -> None:
+    person.submit("/login", "/login", user="admin", password=ADMIN_PASSWORD)
+    person.submit("/notes", "/notes", title="Buy milk")
+    person.submit("/notes", "/notes", title="Call home")
+    person("GET", "/notes")
+    person.submit("/notes/1/edit", "/notes/1/edit", title="Buy bread")
+    person.submit("/notes", "/notes/2/delete")
+
+
+def cards(person: Person) -> None:
+    """Each id is 1, and so are the API's version, a count and the card's own version."""
+    person.api("POST", "1/boards", {"title": "test"})
+    person.api("GET", "1/boards/1")
+    card = {"text": "test", "colour": "red", "status": "todo", "points": 1}
+    key = "0b7e3f52-6c1d-4a8e-9f20-5d4c3b2a1908"
+    person.api("POST", "1/boards/1/cards", card, idempotency_key=key)
+    shown = person.api("GET", "1/boards/1/cards/1")
+    person.api("PUT", "1/boards/1/cards/1", {**shown, "text": "Second thoughts"})
+    person.api("DELETE", "1/boards/1/cards/1")
+
+
+def bearer(person: Person) -> None:
+    person.api("POST", "users", {"name": "tester", "again": OWN_PASSWORD, "password": OWN_PASSWORD})
+    answer = person.api("POST", "sessions", {"name": "tester", "password": OWN_PASSWORD})
+    person.headers["authorization"] = f"Bearer {answer['data']['token']}"
+    cards(person)
+
+
+def basic(person: Person) -> None:
+    person.headers["authorization"] = "Basic " + b64encode(f"admin:{ADMIN_PASSWORD}".encode()).decode()
+    cards(person)
+
+
+def graphql(person: Person) -> None:
+    person.headers["x-api-key"] = API_KEY
+    query = "mutation($motto: String, $size: Size) { addShirt(motto: $motto, size: $size) { id } }"
+    person.api("POST", "graphql", {"query": query, "variables": {"motto": "Hello", "size": "L"}})
+    person.api("POST", "graphql", {"query": "query($id: ID) { shirt(id: $id) { motto } }", "variables": {"id": "1"}})
+
+
+def sanitized(exchange: Exchange) -> Exchange:
+    """Remove what Chrome leaves out of a HAR file. The bodies of pages go when the tab moves on."""
+    request, answer = exchange.request, exchange.answer
+    sent = tuple(each for each in request.headers if each[0] not in ("cookie", "authorization"))
+    got = tuple(each for each in answer.headers if each[0] != "set-cookie")
+    text = None if request.target == "/login" or request.method == "POST" else answer.text
+    return Exchange(DOOR, replace(request, headers=sent), Answer(answer.status, got, text))
+
+
+CARDS = [
+    "POST /api/1/boards",
+    "POST /api/1/boards/{id}/cards",
+    "PUT /api/1/boards/{id}/cards/{id}",
+    "DELETE /api/1/boards/{id}/cards/{id}",
+]
+NOTES = ["POST /notes/{id}/edit", "POST /notes/{id}/delete"]
+CASES = {
+    "forms": (forms, False, NOTES, {"APP_PASSWORD": ADMIN_PASSWORD}),
+    "forms-sanitized": (forms, True, NOTES, {"APP_PASSWORD": ADMIN_PASSWORD}),
+    "bearer": (bearer, False, CARDS, {}),
+    "bearer-sanitized": (bearer, True, CARDS, {}),
+    "basic": (basic, False, CARDS, {"APP_PASSWORD": ADMIN_PASSWORD}),
+    "graphql": (graphql, False, ["POST /api/graphql"], {"APP_TOKEN": API_KEY}),
+}
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    for name in ("APP_PASSWORD", "APP_TOKEN"):
+        monkeypatch.delenv(name, raising=False)
+    Path("compose.yaml").write_text("services: {web: {image: x}}\n")
+
+
+def learned(exchanges: list[Exchange], shop: Shop | None = None) -> StackPlan:
+    learner = Learner(exchanges, sender(shop or Shop()), lambda: lambda: frozenset({"web"}), [])
+    learner.prepare(SystemStores({}), has_worker=False)
+    learner.send(is_held=False)
+    learner.conclude()
+    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
+
+
+def plan_of(name: str) -> StackPlan:
+    use, is_sanitized, *_ = CASES[name]
+    use(person := Person())
+    return learned([sanitized(each) if is_sanitized else each for each in person.exchanges])
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_write_is_checked_and_no_secret_is_written(name: str) -> None:
+    plan = plan_of(name)
+    text, summary = plan.text('use "compose.yaml"'), "\n".join(summary_lines(plan))
+
+    assert [each.step.label for each in plan.facts.writes] == CASES[name][2], summary
+    assert plan.draft.variables == CASES[name][3]
+    assert plan.gaps == []
+    for secret in (ADMIN_PASSWORD, API_KEY, OWN_PASSWORD, r"\b[tcs]0000\w+", "YWRtaW46"):
+        assert not re.search(secret, text + summary)
+
+
+def test_a_choice_is_sent_as_recorded_and_a_typed_text_is_not() -> None:
+    text = re.sub(" +", " ", plan_of("bearer").text('use "compose.yaml"'))
+
+    assert '{ text: "test{n}", colour: "red", status: "todo", points: 1 }' in text
+    assert "create_card(board_id, other n)" in text
+
+
+@pytest.mark.process
+def test_the_plans_tell_a_healthy_application_from_one_that_undoes_changes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    Path("plans").mkdir()
+    Path("planc.yaml").write_text("pytest: isolated\n")
+    shutil.copy(recorded_shop.__file__, "plans")
+    wanted = dict.fromkeys(CASES, "passed") | {"forms-forgets": "failed", "bearer-forgets": "failed"}
+    for name in wanted:
+        service = SERVICE.replace("false", "true") if "forgets" in name else SERVICE
+        plan = plan_of(name.removesuffix("-forgets"))
+        Path(f"plans/{name.replace('-', '_')}.plan").write_text(plan.text(service))
+    monkeypatch.setenv("APP_PASSWORD", ADMIN_PASSWORD)
+    monkeypatch.setenv("APP_TOKEN", API_KEY)
+    assert main(["lint"]) == 0
+
+    main(["run", "--on", "sim"])
+
+    summaries = [json.loads(e.read_text()) for e in Path("reports").glob("*/scenarios/*/summary.json")]
+    assert {each["plan"].replace("_", "-"): each["verdict"] for each in summaries} == wanted
+
+
+def test_a_login_that_a_fresh_system_refuses_is_named() -> None:
+    bearer(person := Person())
+    plan = learned(person.exchanges[1:])
+
+    summary = "\n".join(summary_lines(plan))
+    assert "POST /api/sessions: it got 401 instead of 200; record the sign-up too" in summary
+    assert "planc init --har FILE" in summary
+    assert "expect reached" in plan.text('use "compose.yaml"')
+
+
+def test_a_write_that_a_quota_ends_is_left_out() -> None:
+    class Limited(Shop):
+        def api(self, method, path, headers, body):
+            is_full = path == "1/boards" and len(self.rows) > 150
+            return (402, {}) if is_full else super().api(method, path, headers, body)
+
+    basic(person := Person())
+    plan = learned(person.exchanges, Limited())
+
+    assert plan.facts.writes == []
+    assert "402 instead of 201 after many writes" in "\n".join(summary_lines(plan))
