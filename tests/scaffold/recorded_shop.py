@@ -14,7 +14,12 @@ ADMIN_PASSWORD, API_KEY = "seeded-Secret-1", "key-0f3a9c27d1"
 
 class Shop:
     def __init__(self, state=None):
-        self.state = state or {"users": {"admin": ADMIN_PASSWORD}, "rows": {}, "serials": {}, "keys": {}}
+        self.state = state or {
+            "users": {"admin": ADMIN_PASSWORD},
+            "rows": {},
+            "serials": {},
+            "keys": {},
+        }
         self.rows, self.tokens = self.state["rows"], {}
 
     def serial(self, kind):
@@ -43,7 +48,9 @@ class Shop:
     def api(self, method, path, headers, body):
         users, rows = self.state["users"], self.rows
         if path == "users":
-            is_new = users.setdefault(body["name"], body) is body and body["password"] == body["again"]
+            is_new = (
+                users.setdefault(body["name"], body) is body and body["password"] == body["again"]
+            )
             users[body["name"]] = body["password"]
             return (201, {}) if is_new else (409, {})
         if path == "sessions":
@@ -63,7 +70,9 @@ class Shop:
                 if body["colour"] not in ("red", "blue"):
                     return 422, {"colour": "unknown"}
                 if (key := headers.get("idempotency-key")) not in self.state["keys"] or not key:
-                    self.state["keys"][key] = self.add("card", {**body, "board_id": int(board), "version": 1})
+                    self.state["keys"][key] = self.add(
+                        "card", {**body, "board_id": int(board), "version": 1}
+                    )
                 return 201, self.state["keys"][key]
             case "GET", "1", "boards", board if f"board/{board}" in rows:
                 return 200, rows[f"board/{board}"]
@@ -94,7 +103,11 @@ class Shop:
         if method == "POST" and not self.tokens.pop(form.get("csrf_token"), False):
             return 403, [], "stale form"
         if path == "/login" and form.get("password") == ADMIN_PASSWORD:
-            return 302, [("location", "/notes"), ("set-cookie", f"sid={self.token('s')}; Path=/")], ""
+            return (
+                302,
+                [("location", "/notes"), ("set-cookie", f"sid={self.token('s')}; Path=/")],
+                "",
+            )
         if path == "/login":
             return 200, [], field
         if session not in self.tokens:
@@ -102,12 +115,18 @@ class Shop:
         match method, *path[1:].split("/"):
             case "GET", "notes":
                 notes = [row for key, row in self.rows.items() if key.startswith("note/")][:-21:-1]
-                links = (f'<li><a href="/notes/{e["id"]}/edit">{e["title"]}</a></li>' for e in notes)
+                links = (
+                    f'<li><a href="/notes/{e["id"]}/edit">{e["title"]}</a></li>' for e in notes
+                )
                 return 200, [], "".join(links) + field
             case "POST", "notes":
                 self.add("note", {"title": form["title"]})
             case "GET", "notes", note, "edit" if f"note/{note}" in self.rows:
-                return 200, [], f'<input name="title" value="{self.rows[f"note/{note}"]["title"]}">{field}'
+                return (
+                    200,
+                    [],
+                    f'<input name="title" value="{self.rows[f"note/{note}"]["title"]}">{field}',
+                )
             case "POST", "notes", note, "edit" if f"note/{note}" in self.rows:
                 self.rows[f"note/{note}"]["title"] = form["title"]
             case "POST", "notes", note, "delete" if f"note/{note}" in self.rows:
@@ -131,7 +150,9 @@ async def main(node):
             status, fields, text = shop.answer(method, path, headers, body.decode())
             if method != "GET":
                 # The bug: a record is saved only as it was created.
-                kept.update(json.loads(json.dumps({k: v for k, v in shop.rows.items() if k not in kept})))
+                kept.update(
+                    json.loads(json.dumps({k: v for k, v in shop.rows.items() if k not in kept}))
+                )
                 rows = kept if node.params["forgets"] else shop.rows
                 file.write_text(json.dumps({**shop.state, "rows": rows}))
             fields += [("content-length", len(text)), ("connection", "close")]

@@ -62,7 +62,9 @@ class Person:
 
     def api(self, method: str, path: str, body: object = None, **headers: str):
         text = "" if body is None else json.dumps(body)
-        return json.loads(self(method, f"/api/{path}", text, content_type="application/json", **headers).text)
+        return json.loads(
+            self(method, f"/api/{path}", text, content_type="application/json", **headers).text
+        )
 
     def submit(self, page: str, action: str, **fields: str) -> None:
         token = re.search(r'value="(c\w+)"', self("GET", page).text)[1]
@@ -99,7 +101,9 @@ def bearer(person: Person) -> None:
 
 
 def basic(person: Person) -> None:
-    person.headers["authorization"] = "Basic " + b64encode(f"admin:{ADMIN_PASSWORD}".encode()).decode()
+    person.headers["authorization"] = (
+        "Basic " + b64encode(f"admin:{ADMIN_PASSWORD}".encode()).decode()
+    )
     cards(person)
 
 
@@ -107,7 +111,11 @@ def graphql(person: Person) -> None:
     person.headers["x-api-key"] = API_KEY
     query = "mutation($motto: String, $size: Size) { addShirt(motto: $motto, size: $size) { id } }"
     person.api("POST", "graphql", {"query": query, "variables": {"motto": "Hello", "size": "L"}})
-    person.api("POST", "graphql", {"query": "query($id: ID) { shirt(id: $id) { motto } }", "variables": {"id": "1"}})
+    person.api(
+        "POST",
+        "graphql",
+        {"query": "query($id: ID) { shirt(id: $id) { motto } }", "variables": {"id": "1"}},
+    )
 
 
 def sanitized(exchange: Exchange) -> Exchange:
@@ -150,7 +158,10 @@ def learned(exchanges: list[Exchange], shop: Shop | None = None) -> StackPlan:
     learner.prepare(SystemStores({}), has_worker=False)
     learner.send(is_held=False)
     learner.conclude()
-    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
+    return StackPlan(
+        load_stack(".", ["compose.yaml"]),
+        StackFacts(True, [learner.lesson], missing={"upgrade": "it takes no time on sim"}),
+    )
 
 
 def plan_of(name: str) -> StackPlan:
@@ -175,7 +186,7 @@ def test_a_choice_is_sent_as_recorded_and_a_typed_text_is_not() -> None:
     text = re.sub(" +", " ", plan_of("bearer").text('use "compose.yaml"'))
 
     assert '{ text: "test{n}", colour: "red", status: "todo", points: 1 }' in text
-    assert "create_card(board_id, other n)" in text
+    assert "create_card(board_id, other n)" in text, text
 
 
 @pytest.mark.process
@@ -185,7 +196,10 @@ def test_the_plans_tell_a_healthy_application_from_one_that_undoes_changes(
     Path("plans").mkdir()
     Path("planc.yaml").write_text("pytest: isolated\n")
     shutil.copy(recorded_shop.__file__, "plans")
-    wanted = dict.fromkeys(CASES, "passed") | {"forms-forgets": "failed", "bearer-forgets": "failed"}
+    wanted = dict.fromkeys(CASES, "passed") | {
+        "forms-forgets": "failed",
+        "bearer-forgets": "failed",
+    }
     for name in wanted:
         service = SERVICE.replace("false", "true") if "forgets" in name else SERVICE
         plan = plan_of(name.removesuffix("-forgets"))
@@ -196,7 +210,9 @@ def test_the_plans_tell_a_healthy_application_from_one_that_undoes_changes(
 
     main(["run", "--on", "sim"])
 
-    summaries = [json.loads(e.read_text()) for e in Path("reports").glob("*/scenarios/*/summary.json")]
+    summaries = [
+        json.loads(e.read_text()) for e in Path("reports").glob("*/scenarios/*/summary.json")
+    ]
     assert {each["plan"].replace("_", "-"): each["verdict"] for each in summaries} == wanted
 
 

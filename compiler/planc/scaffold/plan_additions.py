@@ -25,7 +25,11 @@ def add_to_existing(root: Path, project: StackProject) -> tuple[str | None, list
         paths = (f"{path.removesuffix('.plan')}_{n}.plan" for n in itertools.count(2))
         project.plan_path = next(each for each in paths if not os.path.lexists(root / each))
         project.files[project.plan_path] = learned
-        return None, [f"note: {path} is unchanged, and the recording gets a new plan, because {error}"]
-    lines = [f"added {each}" for each in merge.added] or [f"{path} has all of these requests already"]
+        return None, [
+            f"note: {path} is unchanged, and the recording gets a new plan, because {error}"
+        ]
+    lines = [f"added {each}" for each in merge.added] or [
+        f"{path} has all of these requests already"
+    ]
     lines += (f"note: did not add {each}" for each in merge.skipped)
     return None if merge.text == existing else merge.text, lines

@@ -221,9 +221,9 @@ class _Binder:
 
     def _settle_texts(self, step: Step) -> None:
         """Keep the texts that a change leaves as they were. Without a text, vary a number."""
-        earlier = {
-            e for each in self._script.closure(step.needs) for e in self._script.steps[each].slots
-        }
+        needed = (self._script.steps[each] for each in self._script.closure(step.needs))
+        same = [each for each in needed if path_noun(each.path) == path_noun(step.path)]
+        earlier = {slot for each in same for slot in each.slots}
         for slot in step.body_slots:
             for each in slot.options:
                 if isinstance(each, Repeat) and each.slot in earlier:
@@ -264,8 +264,8 @@ class _Binder:
             with suppress(binascii.Error, UnicodeDecodeError):
                 user, _, password = b64decode(token).decode().partition(":")
                 if password:
+                    self._credentials.credential("password", password)
                     secret = self._field("token", password, is_typed=False)
-                    secret.options[-1] = self._credentials.credential("password", password)
                     return ["Basic ", Base64([f"{user}:", secret])]
         return [scheme + space, self._field("token", token, is_typed=False)]
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from urllib.parse import quote
 import itertools
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import partial
+from urllib.parse import quote
 
 from planc.scaffold.learning.credentials import PASSWORD, SECRET
 from planc.scaffold.learning.missing_origins import propose_missing_origins, spare_headers
@@ -28,7 +28,7 @@ from planc.scaffold.learning.steps import (
 from planc.scaffold.request_templates import DISRUPTIVE
 
 MAX_WRITES = 8
-_MAX_ATTEMPTS, _MAX_SECONDS = 30, 30.0
+_MAX_ATTEMPTS, _MAX_SECONDS = 30, 120.0
 _Change = Callable[[ExitStack], object]
 """Changes a script, and registers how to undo that."""
 
@@ -59,7 +59,7 @@ class Fitter:
             elif not step.has_number and script.subject(step) is None and not self._is_needed(step):
                 self.left_out.append((step, "it sends no text, and names no recorded record"))
             elif len(self.writes) >= MAX_WRITES or time.monotonic() > self._deadline:
-                self.left_out.append((step, "the plan stays short; record it again by itself"))
+                self.left_out.append((step, "one recording adds only so much; record it by itself"))
             elif self._repeats(step) and (step.has_number or script.subject(step) is not None):
                 self.writes.append(step)
         script.one_time = [e for e in script.one_time if any(e < w.index for w in self.writes)]
@@ -93,8 +93,11 @@ class Fitter:
         if refusal := self._search(step, attempt):
             script.account.remove(step.index)
             self._outcomes[step.index] = False
+            is_denied = refusal.page is not None and 0 < refusal.page.status < 500
             advice = "; record the sign-up too, or let the Compose file create the account"
-            self.left_out.append((step, f"{refusal}{advice * bool(_passwords(step))}"))
+            self.left_out.append(
+                (step, f"{refusal}{advice * (bool(_passwords(step)) and is_denied)}")
+            )
 
     def _repeats(self, step: Step) -> bool:
         """Return whether a step can be made to succeed twice. One that succeeds once is set-up."""
@@ -143,7 +146,11 @@ class Fitter:
 
     def _search(self, step: Step, attempt: Callable[[], Refusal | None]) -> Refusal | None:
         """Keep the first change with which an attempt succeeds. Otherwise return the refusal."""
-        if (first := attempt()) is None:
+        first = attempt()
+        # A server that has just started may still be busy.
+        if first and first.page and first.page.status in (0, 502, 503, 504):
+            first = attempt()
+        if first is None:
             return None
         propose_missing_origins(self._replayer, step)
         for changes in itertools.islice(self._changes(step, first), _MAX_ATTEMPTS):
@@ -215,7 +222,7 @@ class Fitter:
         """Spell out the values that were the same in the recording and in all replays."""
         for step in steps:
             for slot in step.slots:
-                is_constant = self._replayer.values.get(slot) == {str(slot.recorded)}
+                is_constant = self._replayer.values.get(slot.origin) == {str(slot.recorded)}
                 fixed = Fixed(slot.recorded)
                 is_open = fixed in slot.options and not SECRET.search(slot.name)
                 if is_constant and is_open and isinstance(slot.options[0], Given):
@@ -233,7 +240,9 @@ def _passwords(step: Step) -> list[Credential]:
 
 def _is_disruptive(step: Step) -> bool:
     """Return whether a step may end the session or empty the database."""
-    return bool(DISRUPTIVE.search(step.route)) and not step.has_number and not any(slots_of(step.path))
+    return (
+        bool(DISRUPTIVE.search(step.route)) and not step.has_number and not any(slots_of(step.path))
+    )
 
 
 def _is_locked(refusal: Refusal) -> bool:

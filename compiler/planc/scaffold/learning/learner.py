@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from planc.scaffold.learning.binding import script_of
 from planc.scaffold.learning.fitting import Fitter
-from planc.scaffold.learning.lessons import Lesson, Write
+from planc.scaffold.learning.lessons import Lesson, ReadBack, Write
 from planc.scaffold.learning.read_back_lists import find_listing, listing_of_change
 from planc.scaffold.learning.replay import Refusal, Replayer, Send, Visit
 from planc.scaffold.learning.steps import Step
@@ -56,8 +56,11 @@ class Learner:
         self._script = self._replayer.script
         self.lesson = Lesson(self._script)
         self._trials: WriteTrials
-        self._find_reads()
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
+        self._fitter.drop_constants(
+            [e for e in self._script.steps if e.index not in self._script.once]
+        )
+        self._find_reads()
 
     @property
     def numbers(self) -> list[int]:
@@ -107,7 +110,12 @@ class Learner:
         results = list(trials.conclude())
         left_out = [*self._fitter.left_out, *trials.left_out]
         writes = {write.step.index: write for write, _ in results}
+        shown = [e for write, visits in results for e in self._showing(write, visits[0])]
         refusals = self._fill(results)
+        for write, visits in results:
+            # A page that names one record may list the others too, up to a limit.
+            crowded = set(shown) - {*self._showing(write, visits[0])}
+            write.reads = [each for each in write.reads if (write, each) not in crowded]
         for write, visits in results:
             step, subject = write.step, self._script.subject(write.step)
             whole = writes[subject].listing if subject in writes else None
@@ -133,9 +141,13 @@ class Learner:
         )
         lesson.left_out = list(dict.fromkeys((step.label, reason) for step, reason in left_out))
         lesson.job_seconds = trials.job_seconds
-        self._fitter.drop_constants(
-            [e for e in self._script.steps if e.index not in self._script.once]
-        )
+
+    def _showing(self, write: Write, visit: Visit) -> Iterator[tuple[Write, ReadBack]]:
+        for read in (each for each in write.reads if each.number_of is not None):
+            page = self._replayer.read(visit, read.step)
+            # A stale or lost record is for the checks to find.
+            if not page.is_ok or str(visit.numbers[read.number_of or 0]) in page.text:
+                yield write, read
 
     def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
         for _ in range(2):

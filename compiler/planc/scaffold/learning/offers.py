@@ -103,7 +103,9 @@ class Page:
                 return found[-is_last] if found else None
         return None
 
-    def offers(self, value: str, name: str, lead: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
+    def offers(
+        self, value: str, name: str, lead: str, anchors: Sequence[Anchor]
+    ) -> Iterator[Offer]:
         """Yield the places that have a value. A later request sends it as `name`, or after `lead`."""
         for cookie, text in self.cookies.items():
             if unquote(text) == unquote(value):
@@ -137,7 +139,7 @@ class Page:
             # Under load, the position of a new record in a list is not that of the recording.
             if in_row := [each for each in anchors if each.text in row]:
                 near = self._text_offers(value, in_row, f'"{keys[-1]}"')
-                yield from (Offer(each.source, keys[-1], nouns, depth=9) for each in near)
+                yield from (Offer(each.source, keys[-1], nouns, depth=each.depth) for each in near)
             if not in_row or len(part_at(self.json, place[: rows[0]])) == 1:
                 depth = len(place) + 8 * len(rows) + (keys[-1].lower() != "id")
                 yield Offer(JsonField(place), keys[-1], nouns, isinstance(found, str), depth)
@@ -151,7 +153,7 @@ class Page:
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
             if len(value) >= 16 and not name and re.findall(pattern, self.text)[0] == value:
-                yield Offer(TextPart(pattern), name, depth=10)
+                yield Offer(TextPart(pattern), name, depth=11)
             for anchor in anchors:
                 for distance, source in self._anchored(at, before, pattern, anchor):
                     is_label = before.startswith("value") and distance < _LABEL_DISTANCE
@@ -160,7 +162,7 @@ class Page:
         # A row also shows the older records that its own record refers to.
         latest = max((anchor for _, anchor, _ in found), key=lambda e: e.step, default=None)
         found.sort(key=lambda e: (not e[2].is_certain, e[1].noun != (latest and latest.noun), e[0]))
-        yield from (offer for _, _, offer in found[:2])
+        yield from (replace(e[2], depth=9 + at) for at, e in enumerate(found[:2]))
 
     def _anchored(
         self, at: int, before: str, pattern: str, anchor: Anchor

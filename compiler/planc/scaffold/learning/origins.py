@@ -102,22 +102,32 @@ class EarlierSteps:
         # A response that repeats an id of its own request does not supply it.
         sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
         nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
-        is_word = not any(map(str.isdigit, use.value)) and not use.is_distinctive
+        is_word = bool(_WORDS.fullmatch(use.value)) and not use.value[0].isdigit()
+        # A word in a path belongs to the route, unless it was made from a text or is random.
+        is_key = use.is_distinctive or bool(is_word and use.lead and _is_slug(use.value, anchors))
         for offer in page.offers(use.value, use.name, use.lead, anchors):
             is_field = isinstance(offer.source, FormField) and offer.name == use.name
             is_in_text = isinstance(offer.source, TextPart)
-            if (is_field and not use.is_id) or (offer.is_certain and not is_word):
+            if is_field and not use.is_id:
                 yield offer
-            elif use.is_distinctive or (is_word and offer.name == "id" and use.lead):
-                is_new = not sent or isinstance(offer.source, JarCookie)
-                yield from [offer] if is_new and not (is_word and is_in_text) else ()
-            elif is_word and (sent or is_in_text):
+            elif is_key:
+                yield from [offer] if not sent or isinstance(offer.source, JarCookie) else ()
+            elif is_word and (sent or not isinstance(offer.source, JsonField)):
                 continue
+            elif offer.is_certain:
+                yield offer
             elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):
                 if use.noun in left or is_in_text or not step.is_read:
                     yield replace(offer, nouns=left)
-            elif is_field or (offer.name == use.name and use.names_record and _is_version(step, use)):
+            elif is_field or (
+                offer.name == use.name and use.names_record and _is_version(step, use)
+            ):
                 yield offer
+
+
+def _is_slug(word: str, anchors: Sequence[Anchor]) -> bool:
+    texts = (re.sub("[^a-z]", "", each.text.lower()) for each in anchors)
+    return re.sub("[^a-z]", "", word.lower()) in texts or bool(re.search("[a-z][A-Z].*[A-Z]", word))
 
 
 def _is_bound(slot: Slot) -> bool:
@@ -137,9 +147,9 @@ def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[obje
     if isinstance(offer.source, JarCookie):
         return 2, False, -step.index
     if offer.is_certain and not use.lead and use.value.isdigit():
-        return 0, False, -step.index
+        return 0, offer.depth > 9, -step.index
     is_other = not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
-    is_far = offer.depth > 7, step.is_read, offer.depth > 3
+    is_far = offer.depth > 7, offer.depth > 9, step.is_read, offer.depth > 3
     anchor = offer.source.anchor if isinstance(offer.source, TextPart) else None
     age = (-step.index, 0) if anchor is None else (-anchor, step.index)
     return 3 + is_other, is_sign_up, *is_far, *age, offer.depth

@@ -90,7 +90,7 @@ class ReadTrial:
             )
         elif was_shown:
             gone = [p for p, is_in in zip(after, shown(after, subject), strict=True) if not is_in]
-            states = _changes(self.before, after[:1] + after[1:] * _agree(after))
+            states = self._changed_states(after)
             if gone and gone[0].status not in _NO_VERDICT:
                 status = 404 if gone[0].is_ok else gone[0].status
                 yield ReadBack(read, subject, is_removed=True, absent_status=status)
@@ -100,6 +100,20 @@ class ReadTrial:
                 yield ReadBack(read, subject, is_removed=True)
         elif write.index in read.needs and (late := self._late_states(visits, after)):
             yield ReadBack(read, None, late, is_late=True)
+
+    def _changed_states(self, after: Sequence[Page]) -> tuple[State, ...]:
+        """Return what the write changes in each record. A read that lacks it may be stale."""
+        olds = [_states(each) for each in self.before]
+        return tuple(
+            state
+            for state in _changes(self.before, after[:1])
+            if all(each.get(state.place) == olds[0].get(state.place) for each in olds)
+            and all(
+                _states(each).get(state.place)
+                in (olds[0].get(state.place), _states(after[0])[state.place])
+                for each in after
+            )
+        )
 
     def _replaces(self) -> bool:
         """Return whether the write sets a field anew that the read showed of the same record."""
@@ -152,10 +166,6 @@ def _states(page: Page) -> dict[Place, Any]:
 
     fields = leaves(page.json) if page.is_ok else ()
     return {at: state(e) for at, e in fields if 0 < len(at) < 4 and int not in map(type, at)}
-
-
-def _agree(pages: Sequence[Page]) -> bool:
-    return all(_states(each) == _states(pages[0]) for each in pages)
 
 
 def _changes(

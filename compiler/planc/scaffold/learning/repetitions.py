@@ -22,6 +22,7 @@ from planc.scaffold.request_templates import leaves
 def fold_repetitions(script: Script) -> None:
     """Mark each repeated step, and let later steps use its first occurrence instead."""
     firsts: dict[object, Step] = {}
+    pages: dict[object, Step] = {}
     same: dict[int, int] = {}
     twins: dict[Slot, Slot] = {}
     for step in script.steps:
@@ -31,11 +32,13 @@ def fold_repetitions(script: Script) -> None:
         if len(set(writes)) == len(writes):
             for slot in step.slots:
                 slot.options = [_folded(each, same, twins) for each in slot.options]
-        first = firsts.setdefault(_signature(step, is_account=step.index in script.account), step)
+        signature = _signature(step, is_account=step.index in script.account)
+        if step.is_read:
+            # A page that is read again may show what was written in between.
+            signature = signature, len(firsts), tuple(each.origin for each in step.slots)
+        first = (pages if step.is_read else firsts).setdefault(signature, step)
         if first is not step:
             script.repeats.add(step.index)
-        # A page that is read again may show what was written in between.
-        if first is not step and not step.is_read:
             same[step.index] = first.index
             twins |= zip(step.slots, first.slots, strict=True)
     script.sign_ups -= script.repeats

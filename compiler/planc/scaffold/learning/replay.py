@@ -18,6 +18,7 @@ from planc.scaffold.learning.steps import (
     Fixed,
     Given,
     JarCookie,
+    Origin,
     Script,
     Slot,
     Step,
@@ -77,8 +78,8 @@ class Replayer:
         self.session = Visit()
         self.used: list[int] = []
         """The numbers of all requests so far."""
-        self.values: dict[Slot, set[str]] = {}
-        """What each slot has sent."""
+        self.values: dict[Origin, set[str]] = {}
+        """What was sent for each origin."""
         # Without an order, a list that is sorted by its texts cannot pass for one by age.
         self._random = random.Random()
 
@@ -170,7 +171,7 @@ class Replayer:
                 value = visit.pages[origin.step].read(origin.source, visit.numbers)
         if type(value) not in (str, int):
             raise MissingValueError(slot)
-        self.values.setdefault(slot, set()).add(str(value))
+        self.values.setdefault(origin, set()).add(str(value))
         return value
 
 

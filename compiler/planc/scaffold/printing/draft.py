@@ -37,8 +37,9 @@ class Client:
     def lines(self) -> Iterator[str]:
         yield f"client {self.name} over {self.protocol} {{"
         yield from (f"  {each}" for each in self.settings)
-        operations = sorted(self.texts.items(), key=lambda each: "\n" in each[1])
-        yield from (f"  {name}{text}" for name, text in operations)
+        yield from (f"  {name}{text}" for name, text in self.texts.items() if "\n" not in text)
+        flows = [f"  {name}{text}" for name, text in self.texts.items() if "\n" in text]
+        yield from ("", *flows) if flows else ()
         yield from ("}", "")
 
 

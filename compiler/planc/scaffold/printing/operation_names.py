@@ -25,9 +25,12 @@ def operation_name(script: Script, step: Step) -> str:
     if step.index in script.sign_ups:
         return "sign_up"
     if step.index in script.account and not step.is_read:
-        return "log_in" if LOGIN.search(step.route) or not step.needs else f"post_{noun_of(step)}"
+        is_login = LOGIN.search(step.route) or step.index == script.account[-1]
+        return "log_in" if is_login else f"post_{noun_of(step)}"
     if "_" in (own := _own_name(step)):
         return own
+    if own and step.graphql:
+        return f"{'get' if step.is_read else 'send'}_{own}"
     words, noun = path_words(step.path), noun_of(step)
     last = words[-1] if words else ""
     if step.is_read:
