@@ -81,7 +81,8 @@ def requests(recording: Recording) -> list[tuple[str, str, int]]:
 
 
 @pytest.mark.parametrize(
-    "name", ["chrome.har.gz", "mitmproxy.har.gz", "playwright.har.gz", "playwright.zip"]
+    "name",
+    ["chrome.har.gz", "firefox.har.gz", "mitmproxy.har.gz", "playwright.har.gz", "playwright.zip"],
 )
 def test_each_tool_gives_the_same_session(name: str) -> None:
     recording = read(SAVED / name)
@@ -164,6 +165,13 @@ def test_fields_without_text_become_a_body() -> None:
     _, *parts = message_from_bytes(head + multipart.body).walk()
     found = [(each.get_filename(), each.get_payload(decode=True)) for each in parts]
     assert found == [(None, "é&".encode()), ("x.txt", b"hi")]
+
+
+def test_an_upload_without_its_file_is_named() -> None:
+    text = '--b\r\nContent-Disposition: form-data; name="f"; filename="a"\r\n\r\n\r\n--b--\r\n'
+    for size, count in [(len(text), 0), (len(text) + 5, 1)]:
+        upload = entry(method="POST", sent={"Content-Length": str(size)}, posted={"text": text})
+        assert str(read(saved(upload)).notes).count("lacks the uploaded files") == count
 
 
 def test_headers_of_http2_and_joined_headers_are_normalized() -> None:

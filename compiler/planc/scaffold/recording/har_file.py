@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -10,7 +11,14 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.scaffold.recording.entrances import DoorFinder
-from planc.scaffold.recording.exchanges import Answer, Door, Exchange, Recording, header
+from planc.scaffold.recording.exchanges import (
+    Answer,
+    Door,
+    Exchange,
+    Recording,
+    SentRequest,
+    header,
+)
 from planc.scaffold.recording.har_archive import EXPORT_AGAIN, open_har
 from planc.scaffold.recording.har_entries import BadEntry, HarEntry, read_entry
 from planc.scaffold.recording.traffic_filter import (
@@ -47,12 +55,14 @@ def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]
     )
     hosts = {seen.origin: door.host for seen, door in placed if door}
     hosts |= {origin: door.host for origin, door in assumed.items()}
+    uploads = 0
     selection, others, found = TrafficFilter(), Counter[Origin](), list[_Timed]()
     for entry, (seen, known) in zip(entries, placed, strict=True):
         if (door := known or assumed.get(seen.origin)) is None:
             others[seen.origin] += 1 + len(entries) * seen.is_write
         elif selection.keeps(seen):
             found.append((entry.started, exchange_of(seen, door, hosts)))
+            uploads += _lacks_file(seen.request)
     if not found:
         raise UsageError(
             "; ".join([f"`{path}` has no request to replay", *selection.notes("it")]),
@@ -63,6 +73,8 @@ def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]
         for origin, door in assumed.items()
     )
     notes += selection.notes(path.name)
+    if uploads:
+        notes.append(f"{path.name} lacks the uploaded files of {uploads} of its writes")
     if others:
         # Hosts with writes come first, because one of them may belong to the application.
         named = ", ".join(str(origin) for origin, _ in others.most_common(_NAMED_HOSTS))
@@ -115,6 +127,13 @@ def _without_cache(entries: Sequence[HarEntry]) -> Iterator[HarEntry]:
         if answer.status == 200:
             latest[_identity(seen)] = answer
         yield replace(entry, seen=replace(seen, answer=answer))
+
+
+def _lacks_file(request: SentRequest) -> bool:
+    """Chrome saves a form with the names of its files, but without their contents."""
+    length = header(request.headers, "content-length")
+    is_short = re.fullmatch("[0-9]{1,18}", length) and len(request.body) < int(length)
+    return bool(is_short) and b'; filename="' in request.body
 
 
 def _has_credentials(seen: Captured) -> bool:
