@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 import shutil
-import textwrap
 from pathlib import Path
 
 import pytest
@@ -15,14 +14,14 @@ from planc.cli.main import main
 from planc.cli.output.progress import NoticeDisplay
 from planc.cli.verbs import init
 from planc.scaffold import project_files
-from planc.scaffold.request_templates import Request
-from planc.scaffold.stack_facts import Entry, Operation, StackFacts
-from planc.scaffold.stack_observer import NotObserved
+from planc.scaffold.stack_facts import StackFacts
+from planc.scaffold.stack_observer import StackObserver
+from planc.scaffold.stack_session import NotObserved, StackSessions
+from planc.scaffold.survey.entries import Guesses
 from planc_runtime.backends.docker.images.context_archive import ContextArchive
 from planc_runtime.engine.startup.own_files import OwnFiles
 from planc_vocabulary.build_context import IgnoreRules
 from planc_vocabulary.compose.loader import DEFAULT_FILES
-from planc_vocabulary.compose.stack import Stack
 
 SUITE = Path(__file__).parents[2] / "plans/compose"
 STACK = """\
@@ -122,13 +121,9 @@ def test_services_and_dependencies_get_faults_and_jobs_do_not(
     text = plan(capsys)
     services = ["web_app", "search", "queue", "postgres", "db", "worker"]
     links = {("web_app", "search"), ("web_app", "db"), ("web_app", "queue"), ("worker", "db")}
-    assert f"for target in [{', '.join(services)}] {{" in text
     assert set(re.findall(r"ready\((\w+)\)", text)) == set(services)
-    outages = re.findall(r"stop (\w+)\n restart (.*)", text)
-    assert {(client, server) for server, each in outages for client in each.split(", ")} == links
-    assert "for target in [search, queue, db] {" in text
-    assert "cut connections of target" in text
-    assert "idle-faults" not in text
+    rows = re.findall(r"\| (\w+) \| \[(.*)\] \|", text)
+    assert {(client, server) for server, each in rows for client in each.split(", ")} == links
     assert "extend seed_data {" in text
     assert "secret" not in text
 
@@ -165,7 +160,7 @@ def test_an_openapi_file_belongs_to_the_service_that_is_built_from_its_folder(
     text = plan(capsys)
     assert "workload gateway_traffic on gateway" in text
     assert 'place_order(other n) POST "/orders" json { item: "example{n}" }' in text
-    assert "wait until call gateway_client.get_order() on gateway has code < 500" in text
+    assert "call gateway_client.get_order() on gateway has code < 500" in text
 
 
 def test_the_files_of_the_project_are_kept(capsys: pytest.CaptureFixture[str]) -> None:
@@ -221,8 +216,11 @@ def test_the_plan_of_a_large_stack_is_short(capsys: pytest.CaptureFixture[str]) 
 def test_a_plan_without_a_request_cannot_pass(capsys: pytest.CaptureFixture[str]) -> None:
     Path("compose.yaml").write_text("services: {db: {image: x}, worker: {image: y}}")
     text = plan(capsys)
-    assert text.count("expect reached") == text.count("scenario ")
-    assert "no dependency to or from db, worker" in capsys.readouterr().out
+    assert 'expect reached "a checked write' in text
+    assert text.count("final_checks()") == text.count("scenario ")
+    output = capsys.readouterr().out
+    assert "no dependency to or from db, worker" in output
+    assert "planc init --har FILE" in output
 
 
 @pytest.mark.parametrize(("place", "served"), [("web", ["notes_web"]), ("doc", [])])
@@ -312,14 +310,21 @@ def test_no_http_goes_to_a_database(store: object, capsys: pytest.CaptureFixture
     assert "over http" not in plan(capsys)
 
 
-def test_without_a_write_the_printed_lines_run_the_tests_of_the_project(
-    capsys: pytest.CaptureFixture[str],
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["--har", "a.har"], "needs a container engine"),
+        (["--record", "true"], "needs a container engine"),
+        (["--example", "--record", "true"], "against a Compose stack"),
+    ],
+)
+def test_a_recording_is_never_replaced_by_a_guess(
+    arguments: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("compose.yaml").write_text(STACK)
-    text = plan(capsys)
-    (advice,) = re.findall(r"(?s) +workload own_tests.*own_tests }\n", capsys.readouterr().out)
-    Path("plans/stack.plan").write_text(text + textwrap.dedent(advice))
-    assert main(["check"]) == 0
+    assert main(["init", *arguments]) == 2
+    assert message in capsys.readouterr().err
+    assert list(files()) == [Path("compose.yaml")]
 
 
 def observed(
@@ -327,16 +332,18 @@ def observed(
 ) -> str:
     """Return the plan for a stack that cannot start while it has one of `exits`."""
 
-    def observe(root: Path, config: object, use: str, stack: Stack, *_: object) -> StackFacts:
-        if exits.keys() & stack.services.keys():
+    def guess(observer: StackObserver) -> Guesses:
+        if exits.keys() & observer.stack.services.keys():
             raise NotObserved("it ended", exits)
-        read = Operation(Request("get_a", "GET", "/a"), reaches=frozenset({"db"}))
-        return StackFacts(True, [Entry("web-app", 3000, operations=[read])], [("web-app", "db")])
+        return Guesses()
 
-    monkeypatch.setattr(project_files, "observe", observe)
+    facts = StackFacts(True, links=[("web-app", "db")], missing=missing)
+    monkeypatch.setattr(StackObserver, "guess", guess)
+    monkeypatch.setattr(StackObserver, "learn", lambda *_: facts)
     Path("compose.yaml").write_text(STACK + "  browser: {image: x}\n")
     project = project_files.stack_project(Path.cwd(), "compose.yaml")
-    project_files.observe_project(Path.cwd(), project, NoticeDisplay(), missing)
+    sessions = StackSessions(Path.cwd(), project.config, NoticeDisplay())
+    project_files.observe_project(sessions, project, missing, None, print)
     return project.files[project.plan_path]
 
 
@@ -352,8 +359,9 @@ def test_only_a_tool_may_exit_without_a_gap(monkeypatch: pytest.MonkeyPatch) -> 
 def test_a_fault_that_the_engine_lacks_is_left_out(
     kind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    faults = re.findall(r"at \d\w+ +(\w+)", observed(monkeypatch, {}, {kind: "no kernel module"}))
-    assert {"cut", "slow", "pause"} - set(faults) == {kind}
+    text = observed(monkeypatch, {}, {kind: "no kernel module"})
+    incidents = {"cut": "lost_replies", "slow": "slow_links", "pause": "stall"}
+    assert [each for each, name in incidents.items() if name not in text] == [kind]
 
 
 def test_the_files_of_planc_are_no_reason_to_build_an_image() -> None:

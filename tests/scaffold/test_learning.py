@@ -160,7 +160,7 @@ def learned(exchanges: list[Exchange], shop: Shop | None = None) -> StackPlan:
     learner.conclude()
     return StackPlan(
         load_stack(".", ["compose.yaml"]),
-        StackFacts(True, [learner.lesson], missing={"upgrade": "it takes no time on sim"}),
+        StackFacts(True, [learner.lesson]),
     )
 
 
@@ -203,7 +203,9 @@ def test_the_plans_tell_a_healthy_application_from_one_that_undoes_changes(
     for name in wanted:
         service = SERVICE.replace("false", "true") if "forgets" in name else SERVICE
         plan = plan_of(name.removesuffix("-forgets"))
-        Path(f"plans/{name.replace('-', '_')}.plan").write_text(plan.text(service))
+        # On `sim`, a new container takes no time, so no request would meet it.
+        text = plan.text(service).replace("new_container", "graceful_restart")
+        Path(f"plans/{name.replace('-', '_')}.plan").write_text(text)
     monkeypatch.setenv("APP_PASSWORD", ADMIN_PASSWORD)
     monkeypatch.setenv("APP_TOKEN", API_KEY)
     assert main(["lint"]) == 0

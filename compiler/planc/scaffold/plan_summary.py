@@ -11,10 +11,11 @@ from planc.scaffold.survey.entries import NEEDS_LOGIN, Entry
 from planc_vocabulary.compose.stack import plan_name
 
 _MAX_LISTED = 6
-HOW_TO_RECORD = (
-    "planc init                     # in a terminal, prints a URL at which you use the application once",
+_HOW_TO_RECORD = (
+    "planc init                     # in a terminal: prints a URL, and records what you do there",
     "planc init --record 'COMMAND'  # records your API tests, or a Playwright script",
     "planc init --har FILE          # reads what a browser has saved",
+    "for a protocol other than HTTP, add a `client`, or a `workload` with your test `command`",
 )
 
 
@@ -68,7 +69,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
-            yield f"whether the API agrees with the tables after {label}: no recorded read names its record"
+            yield f"whether the API shows {label} as stored: no recorded read names its record"
         if (
             not marks
             and write.step.method == "POST"
@@ -105,7 +106,7 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
         if each.failure:
             yield f"  {each.write.step.label} {each.claim}: {each.failure}"
     if not plan.draft.checks:
-        yield from (f"  {each}" for each in HOW_TO_RECORD)
+        yield from (f"  {each}" for each in _HOW_TO_RECORD)
     elif plan.gaps:
         yield "to accept a gap, delete its `expect reached` line"
 
@@ -128,6 +129,9 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
         yield f"{found} to or from {_services(alone)}, so no connection is cut there"
+    for script in (each.script for each in facts.lessons if each.writes):
+        if not script.sign_ups and any(e.is_made_up for e in script.account_credentials):
+            yield "the recording has a sign-up but no login, so a lost session fails a run"
     for name in map(plan_name, facts.jobs):
         yield f"{name} is treated as a job; if it should stay up, delete `extend {name}`"
     for name in facts.unsteady:

@@ -61,7 +61,7 @@ class StackObserver:
         """`missing` are the capabilities that the engine lacks."""
         stack, services = self.stack, _services(self.stack, self.jobs)
         published = {each.service for each in published_entries(stack, services)}
-        order = LearningOrder(self.sessions.root, stack.files, services, published, [*exchanges])
+        order = LearningOrder(stack, services, published, [*exchanges])
         names = StackNames(stack)
         workers = names.unique("workers")
         held = [] if FAULTS["pause"].capability in missing else services

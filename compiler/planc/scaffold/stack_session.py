@@ -62,11 +62,11 @@ class StackSessions:
         """
         root, path = self.root, f"{self.config.plans}/survey.plan"
         shutil.rmtree(self.reports, ignore_errors=True)
-        # The scratch folder is inside the project, because a module finds the project from its path.
+        # A module finds the project from its own path, so the scratch folder is inside it.
         with scratch_dir(root / ".planc", "init-") as scratch:
             exchange, module = Path(scratch, "survey.pickle"), Path(scratch, "test_survey.py")
             exchange.touch(0o600)
-            exchange.write_bytes(survey_exchange.dumps(order))
+            exchange.write_bytes(ordered := survey_exchange.dumps(order))
             text = plan(survey_exchange.session_path(exchange))
             build = Build(EditedInputs(str(root), {path: text}), None, self.config)
             if (model := build.model(path)) is None:
@@ -88,7 +88,8 @@ class StackSessions:
                 result = session.run()
             if result.interrupted:
                 raise KeyboardInterrupt
-            answer = survey_exchange.loads(exchange.read_bytes())
+            data = exchange.read_bytes()
+        answer = None if data == ordered else survey_exchange.loads(data)
         files = [self.reports / each.folder / "summary.json" for each in result.outcomes]
         summaries = (
             ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file()

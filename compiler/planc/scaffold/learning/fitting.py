@@ -68,10 +68,8 @@ class Fitter:
         return any(step.index in each.needs for each in self._script.steps[step.index :])
 
     def _changes_account(self, step: Step) -> bool:
-        account = {e.origin for i in self._script.account for e in self._script.steps[i].slots}
-        return any(
-            isinstance(e.origin, Credential) and e.origin in account for e in step.body_slots
-        )
+        account = self._script.account_credentials
+        return any(each.origin in account for each in step.body_slots)
 
     def _open(self, step: Step, *, own_passwords: bool) -> None:
         """Send a step of the account, with a password of planc's own if it creates the account."""

@@ -106,7 +106,7 @@ class Page:
     def offers(
         self, value: str, name: str, lead: str, anchors: Sequence[Anchor]
     ) -> Iterator[Offer]:
-        """Yield the places that have a value. A later request sends it as `name`, or after `lead`."""
+        """Yield the places with a value that a later request sends as `name`, or after `lead`."""
         for cookie, text in self.cookies.items():
             if unquote(text) == unquote(value):
                 yield Offer(JarCookie(cookie), cookie, depth=1)
@@ -211,7 +211,7 @@ def _escaped(text: str) -> str:
 
 
 def _names_near(text: str, value: str) -> list[str]:
-    """Return the names of the tags that have a long value, such as that of a `meta` for a header."""
+    """Return the name of the tag that has a long value, as a `meta` has that of a header."""
     if len(value) < 16 or (at := text.find(value)) < 0:
         return []
     tag = text[text.rfind("<", 0, at) : text.find(">", at)]

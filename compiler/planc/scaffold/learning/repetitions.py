@@ -1,4 +1,4 @@
-"""Folding of the steps that a recording has several times, such as three new notes or two logins."""
+"""Folding of the steps that a recording has several times, such as two notes or two logins."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ from planc.scaffold.survey.entries import Entry
 from planc.scaffold.survey.http_sender import TIMEOUT, HttpSender
 from planc.scaffold.survey.node_networks import NodeNetworks, running_nodes
 from planc.scaffold.survey.open_doors import STARTS_WITHIN, responding
-from planc_vocabulary.compose.loader import Selection, load_stack
+from planc_vocabulary.compose.stack import Stack
 
 _QUIET_SECONDS = 1.0
 """Seconds without requests, after which only lasting connections are still open."""
@@ -32,8 +32,7 @@ _MAX_SECONDS = 900.0
 
 @dataclass(frozen=True)
 class LearningOrder:
-    root: Path
-    compose_files: list[str]
+    stack: Stack
     services: list[str]
     """The long-running services, with the owners of networks first."""
     published: set[str]
@@ -96,10 +95,9 @@ class _Learning:
                 each.send(is_held=False)
                 each.conclude()
             facts.lessons = [each.lesson for each in self.learners]
-            stack = load_stack(str(order.root), order.compose_files, Selection())
             numbers = [number for each in self.learners for number in each.numbers]
             facts.notes += self._stores.notes
-            facts.warnings += self._stores.volume_warnings(stack, numbers)
+            facts.warnings += self._stores.volume_warnings(order.stack, numbers)
             earlier = networks.sample()
             for _ in range(5):
                 time.sleep(_QUIET_SECONDS / 5)

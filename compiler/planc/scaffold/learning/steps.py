@@ -220,6 +220,11 @@ class Script:
         """The steps that a scenario sends only at its start."""
         return sorted([*self.account, *self.one_time])
 
+    @property
+    def account_credentials(self) -> list[Credential]:
+        origins = (each.origin for index in self.account for each in self.steps[index].slots)
+        return [each for each in origins if isinstance(each, Credential)]
+
     def prerequisites(self, step: Step) -> list[int]:
         """Return the steps that each replay of a step sends before it."""
         return self.closure(step.needs, without=self.once)

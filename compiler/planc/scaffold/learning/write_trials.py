@@ -22,7 +22,7 @@ from planc.scaffold.stores.system_stores import Snapshot, SystemStores
 
 _REPLAYS, _ENOUGH = 4, 3
 _POLL_SECONDS, _QUIET_SECONDS, _WORKER_SECONDS, _PENDING_SECONDS = 0.25, 2.0, 5.0, 15.0
-"""How long nothing must change: in general, with a worker, and while a record says that it waits."""
+"""How long nothing must change: in general, with a worker, and while a record awaits work."""
 _MAX_SETTLING = 40.0
 
 

@@ -48,7 +48,8 @@ def operation_name(script: Script, step: Step) -> str:
         return f"update_{noun}"
     if step.method == "POST" and is_singular and any(slots_of(step.path)) and words[1:]:
         return f"{last}_{singular(words[-2])}"
-    return f"{'set' if step.method == 'PUT' and not has_subject else _METHODS.get(step.method, 'send')}_{noun}"
+    is_new_key = step.method == "PUT" and (not has_subject or not _ends_with_id(step))
+    return f"{'set' if is_new_key else _METHODS.get(step.method, 'send')}_{noun}"
 
 
 def value_name(slot: Slot, giver: Step, *, is_in_path: bool) -> str:

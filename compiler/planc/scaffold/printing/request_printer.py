@@ -47,7 +47,7 @@ class RequestPrinter:
     secret: Callable[[Credential], str]
 
     def action(self, step: Step, shared: Iterable[str] = (), query: str = "") -> str:
-        """`shared` are the headers that the client sets. `query` replaces the fields that it has."""
+        """`shared` are the client's own headers. `query` replaces the fields that it has."""
         if step.method == GRPC:
             return f"grpc {step.path[0]} {self._body(step.body or {}, is_typed=True)}"
         segments = (
