@@ -8,7 +8,7 @@ Time starts at the first statement. A statement that runs until it is done, such
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from planc import model as m
@@ -180,14 +180,23 @@ class _TimelineBuilder:
         length = self.number(part.duration)
         end = now + length if length is not None else None
         names = [each.name for each in part.workloads] if isinstance(part, m.Run) else []
+        until = self.end_of_statements(part, now) if end is None else end
         for name, reference in zip(names, part.workloads if names else (), strict=True):  # type: ignore[union-attr]
             self.add("load", part, now, end, f"{name}{self.pace(reference, part)}")
+            self.result.bars[-1] = replace(self.result.bars[-1], end=until)
         if not names:
             self.add("step", part, now, end, "a timeline without load")
-        until = end if end is not None else now + UNKNOWN
         for each in part.body:
             self.step(each, now, until)
         return until
+
+    def end_of_statements(self, part: m.Run | m.Over, now: float) -> float:
+        """Estimate the end of a block whose duration is unknown."""
+        scratch = Timeline("", 0)
+        inner = _TimelineBuilder(self.plan, self.source_text, scratch)
+        for each in part.body if part.duration is None else ():
+            inner.step(each, now, now + UNKNOWN)
+        return max([now + UNKNOWN, *(bar.end for bar in scratch.bars)])
 
     def pace(self, reference: m.Reference, part: m.Run | m.Over) -> str:
         """Describe the amount of load that a workload generates."""
@@ -231,7 +240,10 @@ class _TimelineBuilder:
         inner = _TimelineBuilder(self.plan, self.source_text, scratch)
         end = max(inner.steps(declared.body, now, until), now)
         end = max([end, *(bar.end for bar in scratch.bars)])
-        self.add("fault", part, now, end if end > now else None)
+        # A loop over faults injects each of them through its variable.
+        written, bracket, arguments = self.source_text.of(part.span).partition("(")
+        name = written if written.endswith(part.name) else part.name
+        self.add("fault", part, now, end if end > now else None, name + bracket + arguments)
         return end if until is None else now
 
     def repeated(self, part: m.RepeatEvery) -> str:
