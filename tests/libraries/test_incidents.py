@@ -71,12 +71,11 @@ SCENARIO = """scenario "s" {{
   stress off
   allow idle-faults "some dependencies are idle"
   recovery()
-  run creations, changes for 1s
-  for incident in [{}] {{
-    run creations, changes {{
-      at 500ms incident({})
+  run creations, changes {{
+    for incident in [{}] {{
+      incident({})
+      recovery()
     }}
-    recovery()
   }}
   final_checks()
 }}

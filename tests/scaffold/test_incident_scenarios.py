@@ -176,6 +176,7 @@ def test_at_failure_points_a_check_leaves_out_the_records_that_flows_change(
     subject = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == operation)
     parts = ScenarioParts(subject, ())
     text = compiled(tmp_path, Trial(parts.base([parts.warm_up], parts.operation), (), None, 0))
-    assert "shop.create of one_create by n" in text
+    assert "shop.create of some_create by n" in text
+    assert ("shop.create of one_create by n" in text) == (operation == "create")
     assert "shop.create by n" not in text
     assert "mix        change 100%" in text

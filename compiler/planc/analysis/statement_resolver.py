@@ -61,8 +61,8 @@ class StatementResolver:
         if context.kind == "scenario":
             return body
         # The statements of a timeline and of `together` would start at once.
-        always = m.Constant(span=node.span, type="bool", value=True)
-        return (m.When(span=node.span, condition=always, body=body, otherwise=()),)
+        once = m.Constant(span=node.span, type="number", value=1)
+        return (m.RepeatTimes(span=node.span, times=once, body=body),)
 
     def statement(
         self, node: n.Node, scope: Scope, context: StatementContext

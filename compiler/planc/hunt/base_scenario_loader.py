@@ -146,7 +146,7 @@ def _without_repetitions(bases: list[BaseScenario], unused: dict[str, str]) -> l
     """Of the scenarios and cases of a stack that differ only in their faults, keep the last."""
 
     def essence(base: BaseScenario) -> object:
-        parts = (base.steps, base.settings, base.declarations, base.own_schedule, base.upgrades)
+        parts = (base.steps, base.settings, base.own_schedule, base.upgrades)
         return (base.plan, base.services, *parts) if base.is_stack else id(base)
 
     kept = {essence(each): each for each in bases}
@@ -328,12 +328,14 @@ class _PlanLoader:
         """Yield the actions during a load, except checks and faults that planc.yaml overrides."""
         config = self._config
         restricted = config.get("faults") or config.get("without") or config.get("down") is not None
+        # Faults that end their own load may not fit into another duration.
+        is_open = run.duration is not None and run.duration.span == GENERATED
         for each in run.body:
             at, body = (
                 (seconds_of(each.when), each.body) if isinstance(each, n.At) else (0.0, (each,))
             )
             excluded = any(
-                isinstance(part, _CHECKS_AND_MARKS) or (restricted and is_fault(part))
+                isinstance(part, _CHECKS_AND_MARKS) or ((restricted or is_open) and is_fault(part))
                 for part in walk(each)
             )
             if at is None or excluded or not body or has_upgrade(each):

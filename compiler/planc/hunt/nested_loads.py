@@ -53,9 +53,9 @@ class _Unwrapper:
         self._has_own_load = any(isinstance(each, n.Run) for each in node.body)
         # The model of a case has other offsets than its syntax, but the same order.
         starts = sorted(each.span.start for each in walk(node) if isinstance(each, n.When))
-        # A loop over faults repeats its statements in the model, and may add a `when` of its own.
-        written = (e for e in m.walk(model) if isinstance(e, m.When) and e.condition.span != e.span)
-        whens = sorted({each.span: each for each in written}.values(), key=lambda e: e.span)
+        # A loop over faults repeats its statements in the model.
+        by_span = {each.span: each for each in m.walk(model) if isinstance(each, m.When)}
+        whens = [by_span[each] for each in sorted(by_span)]
         self._constants = {
             start: bool(constant_folding.value_of(each.condition))
             for start, each in zip(starts, whens, strict=True)
@@ -82,20 +82,24 @@ class _Unwrapper:
                 inner = self._one_pass(statement) if self._is_tested_load(statement) else None
                 yield from (statement,) if inner is None else self.block(inner)
 
-    def _load(self, run: n.Run) -> Iterator[n.Run]:
+    def _load(self, run: n.Run) -> Iterator[n.Node]:
         """Without its faults, a load that lasts as long as they do needs a duration, and is the
-        same as the next such load.
+        same as the next such load. The blocks of checks between its faults then follow it.
         """
         self._is_before_load = False
         models = (getattr(self._file.find(each.id), "model", None) for each in run.workloads)
         if run.duration or not any(isinstance(e, m.Workload) and not e.operations for e in models):
             yield run
             return
-        body = tuple(each for each in run.body if not any(map(is_fault, walk(each))))
-        if body or run.workloads not in self._open_loads:
+        has_only_faults = all(any(map(is_fault, walk(each))) for each in run.body)
+        if not has_only_faults or run.workloads not in self._open_loads:
             self._open_loads.add(run.workloads)
             self._repeated.clear()
-            yield with_fields(run, body=body, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
+            yield with_fields(run, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
+        calls = (each for each in walk(run.body) if isinstance(each, n.FaultCall))
+        for call in sorted(calls, key=lambda each: each.span.start):
+            if not call.arguments and steps_of(call, self._file, is_set_up=False):
+                yield from self._fault_block(call)
 
     def _fault_block(self, call: n.FaultCall) -> Iterator[n.Node]:
         steps = steps_of(call, self._file, is_set_up=self._is_before_load)

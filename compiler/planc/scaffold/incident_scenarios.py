@@ -18,10 +18,6 @@ MAX_TARGETS, MAX_DEPENDENCIES = 10, 4
 """The most services that are restarted, and the most that get a scenario as a dependency."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MAX_OUTAGE = 20
-_LEAD = "500ms"
-"""The load before an incident, in which flows create their records and begin to wait."""
-_FIRST_LOAD = "1s"
-"""Without it, every update might meet an incident, so that none would be acknowledged."""
 _TRIAL_LOAD = "4s"
 _READY_PER_LINE = 8
 _DEFAULT_TIMEOUT, _SECONDS_PER_INCIDENT, _FINAL_SECONDS = 600, 10, 120
@@ -87,6 +83,7 @@ class IncidentScenarios:
         self._recovery, self._checks = names.unique("recovery"), names.unique("final_checks")
         self._service, self._incident = names.unique("target"), names.unique("incident")
         self._callers_name = names.unique("callers")
+        self._load = ", ".join(exercise.workloads)
         self._own_faults = self._longer_faults()
 
     # --- what happens to which service ------------------------------------------------------------
@@ -177,16 +174,12 @@ class IncidentScenarios:
         yield from self._patience_lines()
         yield from ('scenario "the plan passes without faults" {', "stress off")
         yield from (*self._set_up_steps(), *self._probes())
-        yield from self._load_for(_TRIAL_LOAD)
+        yield from [f"run {self._load} for {_TRIAL_LOAD}"] if self._load else ()
         yield from (*exercise.waits, *_together(exercise.checks), "}")
 
     @property
     def _has_checks(self) -> bool:
         return any((self._exercise.waits, self._exercise.checks, self._exercise.gaps))
-
-    def _load_for(self, duration: str) -> list[str]:
-        load = ", ".join(self._exercise.workloads)
-        return [f"run {load} for {duration}"] if load else []
 
     def _patience_lines(self) -> Iterator[str]:
         yield "# The time in which the stack must recover from an incident."
@@ -213,16 +206,15 @@ class IncidentScenarios:
         injection = f"{self._incident}({self._service}, {self._callers_name})"
         loop = self._loop(self._incident, ", ".join(map(self._name_of, faults)), injection)
         title = f"the dependency {{{self._service}}} fails"
-        yield from (*self._scenario(title, len(faults), table, loop), "")
+        yield from (*self._scenario(title, len(faults), table, [loop]), "")
 
     def _service_scenario(self) -> Iterator[str]:
         loops = [(fault, some) for fault, some in self._loops if not self._lacks(fault)]
         steps = [
-            line
-            for fault, some in loops
-            for line in self._loop(
+            self._loop(
                 self._service, self._names.groups(some), f"{self._name_of(fault)}({self._service})"
             )
+            for fault, some in loops
         ]
         count = sum(len(some) for _, some in loops)
         yield from self._scenario("services go down and come back", count, (), steps)
@@ -232,12 +224,18 @@ class IncidentScenarios:
         return own.name if own else self._prefix + fault.name
 
     def _loop(self, variable: str, values: str, injection: str) -> list[str]:
-        load = ", ".join(self._exercise.workloads)
-        steps = [f"run {load} {{", f"at {_LEAD} {injection}", "}"] if load else [injection]
-        return [f"for {variable} in [{values}] {{", *steps, f"{self._recovery}()", "}"]
+        return [f"for {variable} in [{values}] {{", injection, f"{self._recovery}()", "}"]
+
+    def _under_load(self, loops: Sequence[Sequence[str]]) -> list[str]:
+        """The load also runs during each recovery, so flows are under way at the next incident."""
+        steps = [line for each in loops for line in each]
+        if not (self._load and steps):
+            return steps
+        # Without `at`, the loops would start together.
+        return [f"run {self._load} {{", *(["at 0s {", *steps, "}"] if loops[1:] else steps), "}"]
 
     def _scenario(
-        self, title: str, incidents: int, table: Sequence[str], steps: Sequence[str]
+        self, title: str, incidents: int, table: Sequence[str], loops: Sequence[Sequence[str]]
     ) -> Iterator[str]:
         # A stress run holds operations back until a fault, so no flow would be waiting then.
         yield from (f'scenario "{title}" {{', "stress off")
@@ -248,7 +246,7 @@ class IncidentScenarios:
         yield from table
         yield from [f"{self._set_up}()"] if self._exercise.set_up[1:] else self._set_up_steps()
         yield f"{self._recovery}()"
-        yield from (*self._load_for(_FIRST_LOAD), *steps)
+        yield from self._under_load(loops)
         yield from [f"{self._checks}()"] if self._has_checks else ()
         yield "}"
 

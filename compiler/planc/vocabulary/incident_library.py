@@ -16,8 +16,8 @@ from planc.vocabulary.incidents import Blow, Incident, Victim, duration_text
 
 PATH = "planc/incidents"
 REPAIR = "restart_if_failed"
-_SHORTEST_OUTAGE = 1500
-"""Milliseconds that outlast the pause of a flow which changes a record."""
+_FLOW = 1500
+"""Milliseconds that outlast the pause of a flow which creates a record and then changes it."""
 _STARTS = {
     "restart": "stop {target}",
     "upgrade": 'upgrade {target} with env PLANC_REPLACED = "1" all at once',
@@ -27,15 +27,18 @@ _HEAD = """\
 # Made from compiler/planc/vocabulary/incidents.py: python -m planc.vocabulary.incident_library
 library "What happens to services in production"
 
-# Each incident ends by itself, however long a service takes to stop. A `run` without `for`
-# lasts as long:
+# Each incident first lets the load get going, and ends by itself, however long a service takes to
+# stop. The service may not be ready yet by then. A `run` without `for` lasts as long as its block:
 #
 #   run traffic {
-#     at 500ms  long_outage(db, [api, worker])
+#     for incident in [long_outage, stall] {
+#       incident(db, [api, worker])
+#       eventually within 30s  ready(api)
+#     }
 #   }
 #
 # `callers` are the services that connect to `service`. All incidents of a dependency take them, so
-# that one loop can inject each. A service may not be ready yet when its incident ends.
+# that one loop can inject each.
 """
 _TAIL = f"""
 # After a failed check, this keeps the damage of one incident from failing the next.
@@ -74,7 +77,7 @@ class LibraryFault:
         is_dependency = self.incident.victim is Victim.DEPENDENCY
         yield f"fault {self.name}({f'{service}, {callers}' if is_dependency else service}) {{"
         steps = [step for each in self.incident.blows for step in _steps(each, service, callers)]
-        now = 0
+        now = -_FLOW
         for at, step in sorted(steps, key=lambda each: each[0]):
             yield from [f"  wait {duration_text(at - now)}"] if at > now else ()
             yield f"  {step}"
@@ -99,7 +102,7 @@ def _steps(blow: Blow, service: str, callers: str) -> Iterator[tuple[int, str]]:
 
 GRACEFUL_RESTART = LibraryFault(
     "graceful_restart", incidents.RESTART, "data or a job that is only in memory"
-).lasting(_SHORTEST_OUTAGE)
+).lasting(_FLOW)
 BUSY_CRASH = LibraryFault(
     "busy_crash",
     incidents.BUSY_CRASH,

@@ -48,6 +48,9 @@ class ScenarioParts:
         waits = [each for each in checks if is_readiness(each)]
         rest = [each for each in checks if not is_readiness(each)]
         before = (*base.steps[: base.target_index], *self._other_operations(checks), *before)
+        if script is not None and self._is_checked_by_workload(self._subject.operation):
+            # A check of the interrupted operation alone would have nothing to compare.
+            before = (*before, replace(self.operation))
         loads = [e for step in (*before, target) if isinstance(step, Load) for e in step.workloads]
         sent = set(names_in((*loads, *(script or ()))))
         rest = [each for check in rest for each in self._for_each_sender(check, sent)]
@@ -217,9 +220,6 @@ class ScenarioParts:
         self, prefix: str, operation: SentOperation, count: int, *, is_large: bool = False
     ) -> Load:
         base = self._subject.base
-        if prefix == "some" and self._is_checked_by_workload(operation):
-            # A check of the interrupted operation alone might have nothing to compare.
-            prefix, count, is_large = "one", 1, False
         is_shared = sum(each.name == operation.name for each in base.operations) > 1
         label = f"{operation.name}_of_{operation.workload}" if is_shared else operation.name
         identifier = re.sub(r"\W", "_", f"{prefix}_{label}")

@@ -15,6 +15,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.log_limit import BoundedLog
 
 _SIGNALS = range(129, 129 + 64)
+_FREEZE_ATTEMPTS = 5
 _LOG_TIMEOUT = 10.0
 """Seconds after a container exits within which its remaining output must arrive."""
 
@@ -125,10 +126,20 @@ class Container:
         return await self._call_if_running(self._made.kill, name)
 
     async def pause(self) -> bool:
-        return await self._call_if_running(self._made.pause)
+        """Try to freeze it, which only `state` confirms. Return False if it is no longer running.
+
+        The kernel gives up while processes are being created, mostly on a busy host.
+        """
+        from docker.errors import APIError
+
+        for _ in range(_FREEZE_ATTEMPTS):
+            with contextlib.suppress(APIError):
+                return await self._call_if_running(self._made.pause)
+        return True
 
     async def unpause(self) -> bool:
-        return await self._call_if_running(self._made.unpause)
+        state = await self.state()
+        return await self._call_if_running(self._made.unpause) if state["Paused"] else False
 
     async def update(self, **limits: int) -> bool:
         return await self._call_if_running(self._made.update, **limits)
