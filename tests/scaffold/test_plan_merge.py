@@ -359,6 +359,14 @@ def test_a_plan_that_cannot_take_the_recording_says_why(
         merged(existing, plan("tag"))
 
 
+def test_a_request_for_another_account_is_not_merged() -> None:
+    existing = plan("create", has_login=True)
+    learned = plan("tag", has_login=True).replace("tester", "Second Tester")
+    assert merge(existing, learned).added
+    with pytest.raises(NotMerged, match="other data"):
+        merged(existing, learned.replace("/tags", "/second-tester/tags"))
+
+
 def test_a_set_up_is_not_repeated() -> None:
     flow = 'team() POST "/teams"\nprepare() flow {\ncall sign_up()\ncall team()\n}\nlog_in() '
     learned = plan("tag", has_login=True).replace("log_in() ", flow, 1)

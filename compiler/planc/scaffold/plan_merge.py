@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from planc.format import format_source
 from planc.scaffold.merging.client_import import ClientImport
-from planc.scaffold.merging.operation_shapes import is_named_in, is_write
+from planc.scaffold.merging.operation_shapes import is_named_in, is_write, words
 from planc.scaffold.merging.plan_index import NotMerged, PlanIndex, all_of, named_by, own
 from planc.scaffold.merging.step_places import (
     Places,
@@ -65,6 +65,7 @@ def merged(existing: str, learned: str) -> Merge:
     used += [new.operations[each] for each in clients.added]
     used += [new.workloads[each] for each in workloads.added]
     _require_same_stack(old, new, used)
+    _require_same_account(old, new, clients)
     declarations = [*_variables(old, new, used), *clients.write(editor), *workloads.write(editor)]
     _declare(editor, old, declarations)
     libraries = _add_libraries(editor, old, new)
@@ -76,7 +77,10 @@ def merged(existing: str, learned: str) -> Merge:
     places.add_gaps(editor, [new.source(missing[each]) for each in open_gaps])
     result = without_gap_of_writes(editor.result()) if selections else editor.result()
 
-    added = [*_additions(clients, workloads, [e for e in taken if e not in homeless]), *libraries]
+    added = [
+        *_additions(new, clients, workloads, [e for e in taken if e not in homeless]),
+        *libraries,
+    ]
     for text in (text for text, each in missing.items() if not lacks_writes(each)):
         phrase = f"a line that makes a run inconclusive without {text}"
         (added if text in open_gaps else skipped).append(phrase)
@@ -103,6 +107,18 @@ def _require_same_stack(old: PlanIndex, new: PlanIndex, used: Sequence[n.Node]) 
             raise NotMerged(f"it leaves out the service {missing[0]}, which the recording needs")
         if mine.alias != theirs.alias:
             raise NotMerged("its `use` of the Compose file gives the services other names")
+
+
+def _require_same_account(old: PlanIndex, new: PlanIndex, clients: ClientImport) -> None:
+    """A new request must not name a user or a project that only the learned set-up creates."""
+    calls = [each.call for each in all_of(n.ClientToken, new.tree)]
+    calls += all_of(n.ClientCall, [e.statement for e in steps(new) if e.role is Role.SET_UP])
+    once = [each for call in calls for each in new.requests(named_by(call))]
+    sent = {word for each in clients.added for word in words(new.operations[each])}
+    for name in (each for each in once if each in clients.known and each not in clients.added):
+        if sent & (words(new.operations[name]) - words(old.operations[clients.known[name]])):
+            known = ".".join(clients.known[name])
+            raise NotMerged(f"the new requests name other data than its {known} sends")
 
 
 def _variables(old: PlanIndex, new: PlanIndex, used: Sequence[n.Node]) -> Iterator[str]:
@@ -141,11 +157,12 @@ def _add_libraries(editor: Editor, old: PlanIndex, new: PlanIndex) -> list[str]:
 
 
 def _additions(
-    clients: ClientImport, workloads: WorkloadImport, taken: Sequence[Step]
+    new: PlanIndex, clients: ClientImport, workloads: WorkloadImport, taken: Sequence[Step]
 ) -> Iterator[str]:
     for each in clients.added:
         name, known = ".".join(clients.operation(each)), clients.known.get(each)
-        why = f", because new steps cannot share {'.'.join(known)}" if known else ""
+        is_copy = is_write(new.operations[each])
+        why = f", because new steps cannot share {'.'.join(known)}" if known and is_copy else ""
         yield f"the operation {name}{why}"
     yield from (f"the workload {clients.workloads[each]}" for each in workloads.added)
     nouns = {Role.SET_UP: "set-up step", Role.PROBE: "recovery probe", Role.CHECK: "check"}

@@ -20,6 +20,12 @@ def shape(text: n.Text) -> str:
     return "".join(each if isinstance(each, str) else HOLE for each in text.parts)
 
 
+def words(operation: n.Operation) -> set[str]:
+    """Return the words in the texts of a request, as they would also appear in a slug."""
+    texts = " ".join(map(shape, all_of(n.Text, operation.action)))
+    return set(re.findall(r"[^\W_]{3,}", texts.casefold()))
+
+
 def is_write(operation: n.Operation) -> bool:
     if isinstance(operation.action, n.HttpCall):
         return operation.action.method not in ("GET", "HEAD", "OPTIONS")
