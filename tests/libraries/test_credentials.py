@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from planc_runtime.clients.credentials import (
     Credentials,
+    logins_of,
     of_driver,
     of_mongodb,
     of_rabbitmq,
@@ -58,3 +61,30 @@ def test_rabbitmq() -> None:
     assert of_rabbitmq({}) == Credentials("guest", "guest", "/")
     env = {"RABBITMQ_DEFAULT_USER": "u", "RABBITMQ_DEFAULT_VHOST": "v"}
     assert of_rabbitmq(env) == Credentials("u", "guest", "v")
+
+
+@pytest.mark.parametrize(
+    ("env", "expected"),
+    [
+        ({"DATABASE_URL": "postgresql+asyncpg://a:p%40w@db/shop?x=1"}, ("a", "p@w", "shop")),
+        ({"URI": "mongodb://a:pw@db/shop?authSource=users"}, ("a", "pw", "users")),
+        ({"BROKER": "redis://:pw@cache:6379"}, ("", "pw", "")),
+        ({"DB_DSN": "a:p%w@tcp(db:3306)/shop"}, ("a", "p%w", "shop")),
+        ({"DB": "host=db user=a password='p w'"}, ("a", "p w", "")),
+        ({"ConnectionStrings__Main": "Host=db;User Id=a;Password=pw"}, ("a", "pw", "")),
+        ({"URL": "jdbc:mysql://db/shop?user=a&password=pw"}, ("a", "pw", "")),
+        ({"DB_USER": "a", "DB_PASSWORD": "pw", "DB_NAME": "shop"}, ("a", "pw", "shop")),
+        ({"MYSQL_ROOT_PASSWORD": "pw"}, ("root", "pw", "")),
+        ({"ADMIN_PASSWORD": "pw", "MAIL_URL": "smtp://a:pw@mail"}, None),
+        ({"DATABASE_URL": "postgres://a@db:5432/shop"}, None),
+    ],
+)
+def test_a_service_s_variables_give_logins_to_databases(
+    env: dict[str, str], expected: tuple[str, str, str] | None
+) -> None:
+    launch = SimpleNamespace(env=env, container=None)
+    node = SimpleNamespace(service=SimpleNamespace(name="stack.api"), launch=launch)
+
+    found = [(e.service, e.user, e.password, e.database) for e in logins_of([node])]
+
+    assert found == ([("api", *expected)] if expected else [])

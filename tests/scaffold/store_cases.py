@@ -32,6 +32,14 @@ class Case:
     """The starts of the phrases that are expected."""
 
 
+PASSWORD = "hunter@2/2"
+APPLICATION = """service app {
+  command "sleep 999"
+  env DATABASE_URL = "postgres://app:hunter%402%2F2@db/shop"
+  env REDIS_URL = "redis://:hunter%402%2F2@db"
+}
+cluster apps { nodes 1 of app }"""
+"""Only its variables have the password, which PostgreSQL and Redis require."""
 SCHEMA = """
 create table users (id KEY, name WORD, last_seen WORD);
 insert into users (name) values ('tester');
@@ -260,10 +268,10 @@ def numbers_of(kind: str, name: str, first: int) -> Replays:
     return Replays(own * ("#N" in case.write), subject * bool(case.subject))
 
 
-def learn(kind: str, file: str, nodes: Any) -> bool:
+def learn(kind: str, file: str, nodes: Any, apps: Any) -> bool:
     """Pickle the footprint of each case."""
     send, found = _application(kind, next(iter(nodes))), {}
-    with closing(SystemStores({"db": nodes})) as stores:
+    with closing(SystemStores({"db": nodes, "app": apps})) as stores:
         assert (stores.readable, stores.notes) == (True, [])
         for name in cases_of(kind):
             replays = numbers_of(kind, name, 7_310_001)
@@ -326,6 +334,7 @@ def _application(kind: str, node: Any) -> Callable[[str], None]:
         import redis
 
         server = redis.Redis(node.host, single_connection_client=True)
+        server.config_set("requirepass", PASSWORD)
         server.mset({f"old:{each}": "x" for each in range(500)})
         return lambda statement: server.execute_command(*statement.split())
     if kind == "mongodb":
@@ -344,8 +353,13 @@ def _sql_connection(kind: str, node: Any) -> Any:
         import psycopg
 
         with psycopg.connect(host=node.host, user="postgres", autocommit=True) as connection:
-            connection.execute("create database shop")
-        return psycopg.connect(host=node.host, user="postgres", dbname="shop", autocommit=True)
+            connection.execute(f"create user app password '{PASSWORD}'")
+            connection.execute("create database shop owner app")
+            found = psycopg.connect(host=node.host, user="app", dbname="shop", autocommit=True)
+            rules = "host postgres postgres all trust\nhost all app all scram-sha-256\n"
+            (node.placement.data / "hba.conf").write_text(rules)
+            connection.execute("select pg_reload_conf()")
+        return found
     if kind == "mariadb":
         import pymysql
 

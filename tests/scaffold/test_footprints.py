@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import pickle
+import re
 from pathlib import Path
 
 import pytest
 
 from scaffold.printed_marks import label, printed, run
-from scaffold.store_cases import cases_of, numbers_of
+from scaffold.store_cases import APPLICATION, cases_of, numbers_of
 
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
@@ -31,8 +32,9 @@ def test_the_marks_of_each_write_select_its_rows_in_a_fresh_system(
     product: str, tmp_path: Path
 ) -> None:
     kind, file = _SAME_AS.get(product, product), tmp_path / "footprints.pickle"
-    learn = f'python "store_cases:learn"("{kind}", "{file}", nodes(db))'
-    run(tmp_path, SERVICES[product], [learn], "local")
+    learn = f'python "store_cases:learn"("{kind}", "{file}", nodes(db), nodes(apps))'
+    system = f"{SERVICES[product]}\n{APPLICATION}"
+    run(tmp_path, system, [learn], "local")
     footprints, cases = pickle.loads(file.read_bytes()), cases_of(kind)
     truth = "true" if kind == "postgres" else "1"
     assert {name: list(map(label, each.marks)) for name, each in footprints.items()} == {
@@ -43,7 +45,8 @@ def test_the_marks_of_each_write_select_its_rows_in_a_fresh_system(
         for name, footprint in footprints.items()
     } == {name: set(case.left_out) for name, case in cases.items()}
 
-    declarations, steps = [], [f'python "store_cases:repeat"("{kind}", nodes(db))']
+    declarations, steps = [], ["expect ready(apps)"]
+    steps.append(f'python "store_cases:repeat"("{kind}", nodes(db))')
     for name, footprint in footprints.items():
         replays = numbers_of(kind, name, 1_000_001)
         for mark in footprint.marks:
@@ -52,5 +55,5 @@ def test_the_marks_of_each_write_select_its_rows_in_a_fresh_system(
             declaration, checks = printed(mark, f"reader_{len(declarations)}", expected)
             declarations.append(declaration)
             steps += checks
-    run(tmp_path, "\n".join((*dict.fromkeys(declarations), SERVICES[product])), steps, "local")
-    assert "2031" not in (tmp_path / "stores.plan").read_text()
+    run(tmp_path, "\n".join((*dict.fromkeys(declarations), system)), steps, "local")
+    assert not re.search("2031-|hunter", "".join(declarations + steps))

@@ -36,12 +36,16 @@ class Handler(socketserver.StreamRequestHandler):
                 db.execute("commit")
                 db.close()
             self.wfile.write(b"ok\\n")
+socketserver.TCPServer.allow_reuse_address = True
 socketserver.ThreadingTCPServer(("", 7000), Handler).serve_forever()
 """
 SERVICE = """
   {name}:
     image: {image}
-    command: [sh, -c, "mkdir -p /srv/app /var/store; ln -sfn /data /link; exec python3 /server.py {path}"]
+    command:
+      - sh
+      - -c
+      - mkdir -p /srv/app /var/store; ln -sfn /data /link; exec python3 /server.py {path}
     expose: [7000]
     volumes: ["./server.py:/server.py:ro", {volume}]
 """
@@ -96,7 +100,7 @@ def test_sqlite_files_are_found_and_read_in_containers(tmp_path: Path) -> None:
         "crash db",
         "let recovered = call tables.rows() on db",
         "expect count(recovered) == 1",
-        'expect files(db1, "/data/*") == ["/data/app.db", "/data/app.db-journal"]',
+        'expect files(db, "/data/*") == ["/data/app.db", "/data/app.db-journal"]',
         "start db",
         'upgrade db with env REPLACED = "1" all at once',
         *checks,

@@ -24,7 +24,7 @@ _PRODUCTS = {
 }
 _ANY_DATABASE = re.compile(r"(^|_)db|database|datasource|sql|connection_?string", re.I)
 _URL = re.compile(
-    r"(?:(?P<scheme>[\w+:-]+)://)?(?P<user>[^:/@\s]*):(?P<password>[^\s?]+)@(?P<rest>\S*)"
+    r"(?:(?P<scheme>[\w+:-]+)://)?(?P<user>[^:/@\s]*):(?!//)(?P<password>[^\s?]+)@(?P<rest>\S*)"
 )
 _SETTING = r"(?i)(?:^|[\s;?&])(?:{})\s*=\s*(?:'([^']*)'|([^\s;&]*))"
 _PASSWORD_VARIABLE = re.compile(r"(.*?)(?:PASSWORD|PASSWD|PASS|PWD)", re.I)

@@ -162,6 +162,7 @@ class SqlTransport:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",
                 help="`node.env` has the variables that the plan or the Compose file sets; "
+                "`node.passwords` has those of the services in the scenario; "
                 "`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
                 'mutual` or `tls as "NAME"` in the client',
             ) from None

@@ -98,6 +98,8 @@ class PostgresStore(SqlStore):
             kind = _KINDS.get(type_name, Kind.TEXT if category == "S" else Kind.OTHER)
             if type_name not in _DERIVED_TYPES:
                 columns[oid][column] = Column(kind, default, type_name)
+        if not names and self._fetch("select 1 from pg_stat_user_tables limit 1"):
+            raise RefusedLogin("the user may read none of its tables")
         keys, foreign_keys = {}, defaultdict(list)
         for oid, parent, own, targets in self._fetch(_KEYS):
             if not parent:

@@ -112,6 +112,9 @@ class Server:
             name = "node.user" if user == own.user else literal(user)
             password = "node.passwords" + selector((each.service, each.variable))
             found.append(Login(user, each.password, f"user {name}, password {password}"))
+        if self.product.name == credentials.MYSQL:
+            # `node.user` may be limited to one database, while root has no password.
+            found.append(Login("root", "", 'user "root"'))
         return list(dict.fromkeys(found))
 
 

@@ -13,7 +13,7 @@ from planc.scaffold.request_templates import NUMBER
 from planc.scaffold.stores.footprints import Query, Reader
 from planc.scaffold.stores.selections import Condition, Selection
 from planc.scaffold.stores.snapshots import MAX_HOPS
-from planc.scaffold.stores.store import Store, Unreadable
+from planc.scaffold.stores.store import LOGIN_FIX, Store, Unreadable
 from planc.scaffold.stores.tables import (
     LARGE,
     SMALL,
@@ -35,6 +35,8 @@ _BINARY_ID = 16
 class SqlStore(Store):
     error: type[Exception]
     """The base class of the driver's errors."""
+    fix = LOGIN_FIX
+    """What probably helps if it cannot be read."""
     quote = '"'
     text_type = "text"
 
@@ -88,7 +90,7 @@ class SqlStore(Store):
             return self._read(numbers)
         except self.error as error:
             self.close()
-            raise Unreadable(str(error)) from None
+            raise Unreadable(str(error), self.fix) from None
 
     def close(self) -> None:
         connection, self._connection = self._connection, None

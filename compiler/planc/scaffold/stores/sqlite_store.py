@@ -22,6 +22,7 @@ _TABLES = "select name, sql from sqlite_master where type = 'table' and name not
 
 class SqliteStore(SqlStore):
     error = sqlite3.Error
+    fix = "use a smaller database without extensions"
 
     def __init__(self, host: Host, path: str) -> None:
         database = literal(path)

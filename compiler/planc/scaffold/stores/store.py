@@ -12,6 +12,7 @@ from planc.scaffold.stores.tables import Row
 
 TIMEOUT = 10
 """Seconds for one request to a database."""
+LOGIN_FIX = "give a service a variable such as DATABASE_URL with a login that may read it"
 _SERIALS = itertools.count()
 
 
@@ -25,8 +26,7 @@ class Unreadable(Exception):
 
 class RefusedLogin(Unreadable):
     def __init__(self, reason: str) -> None:
-        fix = "give a service a variable such as DATABASE_URL with the user and the password"
-        super().__init__(reason, fix)
+        super().__init__(reason, LOGIN_FIX)
 
 
 class Store(ABC):

@@ -35,8 +35,7 @@ class SystemStores:
 
     def __init__(self, nodes: Mapping[str, Sequence[Any]]) -> None:
         """`nodes` has the nodes of each service, as a `python` step receives them."""
-        self.notes: list[str] = []
-        """Each database that cannot be read, with the fix."""
+        self._notes: dict[object, str] = {}
         started = {name: [each for each in group if each.launch] for name, group in nodes.items()}
         self._hosts = {
             name: [Host(name, e) for e in group] for name, group in started.items() if group
@@ -52,6 +51,11 @@ class SystemStores:
         logins = logins_of(each for group in started.values() for each in group)
         self._servers = list(candidates([group[0] for group in self._hosts.values()], logins))
         self._discover()
+
+    @property
+    def notes(self) -> list[str]:
+        """Each database that cannot be read, with the fix."""
+        return [*dict.fromkeys(map(printable, self._notes.values()))]
 
     @property
     def readable(self) -> bool:
@@ -130,7 +134,8 @@ class SystemStores:
         try:
             module = import_module(f"{__package__}.{product.module}")
         except ImportError:
-            self._note(f"{subject} was not read: run `pip install 'planc[{product.extra}]'`")
+            fix = f"run `pip install 'planc[{product.extra}]'`"
+            self._notes[subject] = f"{subject} was not read (its driver is missing): {fix}"
             return False
         errors: list[Unreadable] = []
         for server in ports:
@@ -152,7 +157,7 @@ class SystemStores:
             # It has answered before, and may be paused now.
             return True
         error = next((each for each in errors if isinstance(each, RefusedLogin)), errors[0])
-        self._note(f"{subject} was not read ({_quoted(error)}): {error.fix}")
+        self._notes[subject] = f"{subject} was not read ({_quoted(error)}): {error.fix}"
         return False
 
     def _find_files(self, group: Sequence[Host]) -> None:
@@ -165,7 +170,7 @@ class SystemStores:
                 if all(file in each for each in others):
                     self._add(file.identity, SqliteStore(host, file.path), host, file.path)
                 else:
-                    self._note(
+                    self._notes[file.identity] = (
                         f"{file.path} of {host.service} was not read, because each replica has "
                         "its own: put it into a named volume, or run one replica"
                     )
@@ -173,18 +178,18 @@ class SystemStores:
     def _add(self, identity: object, store: Store, host: Host, path: str | None) -> None:
         if identity in self._known:
             return
-        self._known.add(identity)
         try:
             store.read(())
         except Unreadable as error:
-            self._note(f"a database of {host.service} was not read: {_quoted(error)}")
+            store.close()
+            subject = f"a database of {host.service}"
+            self._notes[identity] = f"{subject} was not read ({_quoted(error)}): {error.fix}"
             return
+        # Another login may have failed.
+        self._notes.pop(identity, None)
+        self._known.add(identity)
         self._stores[store.serial] = store
         self._places[store.serial] = host, path
-
-    def _note(self, text: str) -> None:
-        if (text := printable(text)) not in self.notes:
-            self.notes.append(text)
 
 
 def _quoted(error: Exception) -> str:
