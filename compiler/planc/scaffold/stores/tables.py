@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import Any
 
 Place = tuple[str | int, ...]
@@ -91,6 +91,7 @@ class Row:
         return self.values.get(str(place[0])) if len(place) == 1 else self.cells.get(place)
 
 
+@lru_cache(4096)
 def words_of(name: str) -> list[str]:
     """Split a name such as `OrderItems` or `order_items` into words in the singular."""
     return [singular(each.lower()) for each in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name)]
