@@ -243,6 +243,19 @@ def test_an_edit_without_a_clear_direction_is_different(old: str, new: str, tmp_
     assert verdicts(tmp_path, SHOP, SHOP.replace(old, new)) == {Verdict.DIFFERENT}
 
 
+def test_edits_of_a_check_of_deletions(tmp_path: Path) -> None:
+    plan = SHOP.replace("every acknowledged", "no acknowledged").replace(" exactly once", "")
+    longer = plan.replace(
+        "appears in call shop.table() within 3s", "appears in call shop.table() within 9s"
+    )
+
+    assert verdicts(tmp_path, plan, longer) == {Verdict.WEAKER}
+    assert verdicts(tmp_path, SHOP, plan) == {Verdict.DIFFERENT}
+    assert verdicts(tmp_path, plan.replace("by { ref: ref, amount: amount }", "by ref"), plan) == {
+        Verdict.DIFFERENT
+    }
+
+
 def test_an_invariant_that_begins_after_the_faults_is_weaker(tmp_path: Path) -> None:
     assert Verdict.WEAKER in verdicts(tmp_path, PLAN, MOVED)
 

@@ -61,6 +61,18 @@ def test_each_node_of_a_cluster_is_read(run, check, behaviour, setup, verdict, w
     assert words in reason
 
 
+@pytest.mark.usefixtures("paced")
+@pytest.mark.parametrize("case", list(NODES)[:-1])
+def test_a_check_that_can_end_early_reads_each_node(run, case):
+    behaviour, setup, verdict, words = NODES[case]
+    check = CHECKS["appears"].replace("exactly", "at least")
+
+    found, reason = run(behaviour, f"{setup}\n{PLACE}{check}", nodes=3)
+
+    assert found == verdict, reason
+    assert words in reason
+
+
 def test_a_shard_is_compared_with_itself(run):
     check = AGREES.format('listing(2, 0, "table")', "table()")
 
@@ -92,6 +104,14 @@ def test_a_source_that_alternates_fails_unless_it_catches_up(run, check, period)
     for behaviour, phase, verdict in cases:
         found, reason = run(behaviour, body.replace("$turn", f"{period}, {phase}"))
         assert found == verdict, (phase, reason)
+
+
+@pytest.mark.usefixtures("paced")
+@pytest.mark.parametrize("check", BALANCED.values(), ids=BALANCED)
+def test_a_check_that_can_end_early_sees_a_source_alternate(run, check):
+    check = check.replace("exactly", "at least")
+
+    test_a_source_that_alternates_fails_unless_it_catches_up(run, check, 3)
 
 
 PLAIN = 'call api.put("a", { size: 1, rank: 2 })\n'

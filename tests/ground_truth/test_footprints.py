@@ -1,17 +1,12 @@
-"""The checks of plans that `planc init` learns: deletions, many slow reads, and awaited jobs.
-
-The simulator does not pace its reads. These tests switch that on, to have it in virtual time.
-"""
+"""The checks of plans that `planc init` learns: deletions, many slow reads, and awaited jobs."""
 
 import re
 
 import pytest
 
-from planc_runtime.engine.calls import read_pace
-
 from .runner import run_plan
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.usefixtures("paced")]
 
 PLAN = """plan "Footprints" { stress off }
 service shop {
@@ -133,12 +128,6 @@ CASES = {
 @pytest.fixture(scope="module")
 def project(tmp_path_factory):
     return tmp_path_factory.mktemp("footprints")
-
-
-@pytest.fixture(autouse=True)
-def paced(monkeypatch):
-    real = read_pace.ReadPace
-    monkeypatch.setattr(read_pace, "ReadPace", lambda now, *_, **__: real(now, is_on=True))
 
 
 def summary_of(project, behaviour, body, **options):

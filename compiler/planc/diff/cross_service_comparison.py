@@ -30,7 +30,8 @@ def compare_appears(
             _id_text(differ.new.text(new.id.span), new),
         )
         verdict: Verdict | None = DIFFERENT
-        if not old.shared_ids and not new.shared_ids:
+        # With `no`, a longer id matches fewer rows, and can also make the check inconclusive.
+        if not (old.shared_ids or new.shared_ids or NEVER in (old.times, new.times)):
             verdict = _compare_ids(*differ.forms(old.id, new.id, scope))
         differ.add(verdict, "expectation", "the id of an operation", old, new, scope, texts=texts)
     if old.times != new.times:

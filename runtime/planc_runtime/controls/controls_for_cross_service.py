@@ -20,8 +20,10 @@ def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requi
         return Requirements(tuple(items), "no control changes the output of `exec`", (SOMETIMES,))
     selection = expectation.operations
     has_load = any(
-        each.client is selection.client and selection.name in (each.mix or each.client.operations)
+        selection.name in each.client.operations_within(name)
         for each in run.workloads
+        if each.client is selection.client
+        for name in each.mix or each.client.operations
     )
     relevant = {
         # Without an earlier response to copy, a dropped request gets no id.

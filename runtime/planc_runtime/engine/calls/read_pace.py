@@ -24,9 +24,25 @@ CONCURRENCY = 4
 """The number of keys that are read at a time."""
 FEW_KEYS = 50
 """With more keys than this, those that are right are not read again before the deadline."""
+_POLLS = 10
+"""The number of the longest pauses that fit into the bound."""
+_FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
+"""The first pauses, as fractions of the longest."""
 _FIRST_BACKOFF, _LONGEST_BACKOFF = 0.1, 2.0
 _PATIENCE = 65.0
 """Seconds for which a limiter may refuse every read. Most count the requests of a minute."""
+
+
+def pauses_for(within: float) -> Iterator[float]:
+    """Yield the pauses between polls. They grow with the bound, so that polls stay few."""
+    longest = within / _POLLS
+    yield from (longest * fraction for fraction in _FIRST_PAUSES)
+    while True:
+        yield longest
+
+
+def retry_pause(within: float) -> float:
+    return min(0.2, within / _POLLS)
 
 
 @dataclass(slots=True)

@@ -1,7 +1,7 @@
-"""Polling loops of the invariants across services: `appears` and `agrees with`.
+"""The invariants across services, `appears` and `agrees with`: from operations to a verdict.
 
-Both watch for the whole bound, because a duplicate or a stale value can follow a good result. The
-pauses grow with the bound, so the number of polls is limited. Only `at least once` can end early.
+Both watch for the whole bound, because a duplicate or a stale value can follow a good result. Only
+`at least once` can end early.
 """
 
 from __future__ import annotations
@@ -17,12 +17,10 @@ from planc_runtime.checkers.cross_service.agreement import Comparison, Differenc
 from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import (
-    Findings,
     Request,
     Rule,
     Snapshot,
     check_appearances,
-    may_be_refuted,
     shown_effects,
 )
 from planc_runtime.checkers.cross_service.evidence import tolerance
@@ -30,12 +28,17 @@ from planc_runtime.checkers.cross_service.remarks import SLOW_PASS, Effect, unme
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.engine.calls.read_pace import FEW_KEYS, ReadPace, Results
+from planc_runtime.engine.calls.read_pace import (
+    FEW_KEYS,
+    ReadPace,
+    pauses_for,
+    retry_pause,
+)
 from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, errors_in, values_in
 from planc_runtime.engine.clients.sent_operations import sent_operations
 from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
-from planc_runtime.engine.evidence.cross_service_lookups import Lookups, Read
+from planc_runtime.engine.evidence.cross_service_lookups import Lookups
 from planc_runtime.engine.evidence.cross_service_replicas import with_replicas
 from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.nodes.template_rendering import number
@@ -44,14 +47,15 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.engine.verdicts.appearance_polls import AppearancePolls
 from planc_runtime.engine.verdicts.cross_service_notes import CrossServiceNotes
 from planc_runtime.engine.verdicts.cross_service_values import (
     bind,
     ids_in,
     is_acknowledged,
+    is_lookup,
     joined_rows,
     names_of,
-    uses_variables,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
 from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, selects_fields
@@ -63,7 +67,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import REFUSED
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import deep_value
-from planc_runtime.plan.cross_service import RESULT, Agrees, Appears, Operations
+from planc_runtime.plan.cross_service import Agrees, Appears, Operations
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
@@ -73,18 +77,6 @@ from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.simulator_versions import STRESS_RUNS
 
-_POLLS = 10
-"""The number of the longest pauses that fit into the bound."""
-_FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
-"""The first pauses, as fractions of the longest."""
-_ATTEMPTS = 3
-"""The number of attempts of the query after the deadline."""
-_AWAITING_PAUSE = 1.0
-"""The longest pause of a check that can end early."""
-_EARLY_SERIES = 3
-"""The number of series of reads that replace the polls which such a check omits."""
-_EARLY_CONFIRMATION = 5.0
-"""The seconds after which such a series omits the remaining lookups."""
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
 """Frequent queries would keep the nodes waiting for a CPU."""
@@ -210,21 +202,17 @@ class CrossServiceChecks:
             wanted.ids_from_results,
             wanted.never,
         )
-        snapshots: list[Snapshot] = []
-        error, lookups = "", self._lookups(rule)
-
-        async def poll() -> None:
-            nonlocal error
-            error = await self._poll(wanted, snapshots, rule, lookups)
-
+        polls = self._polls(wanted, rule)
+        snapshots, lookups = polls.snapshots, polls.lookups
         if self.is_as_written and (repeats := self._to_repeat(wanted)):
             repeating = self._repeat(wanted, repeats, snapshots, since + within * _REPEAT_SHARE)
-            await run_concurrently([poll(), repeating])
+            await run_concurrently([polls.run(), repeating])
         else:
-            await poll()
+            await polls.run()
+        error = polls.error
         if not is_timed:
             rule = replace(rule, within=self.context.now() - since)
-        if _is_lookup(wanted):
+        if is_lookup(wanted):
             rule = replace(rule, is_queued=lookups.slowest <= within + tolerance(within))
         # Operations that were in flight may have completed during the polls.
         requests = self._requests(wanted)
@@ -256,10 +244,11 @@ class CrossServiceChecks:
         self, wanted: Appears, requests: Sequence[Request], rule: Rule
     ) -> int | None:
         """Return the number of violations if the bound ended now, or None without a result."""
-        rule, snapshots = replace(rule, within=self.context.now() - rule.since), list[Snapshot]()
-        if await self._poll(wanted, snapshots, rule, self._lookups(rule)):
+        polls = self._polls(wanted, replace(rule, within=self.context.now() - rule.since))
+        await polls.run()
+        if polls.error:
             return None
-        return len(check_appearances(requests, snapshots, rule).violations)
+        return len(check_appearances(requests, polls.snapshots, polls.rule).violations)
 
     def _to_repeat(self, wanted: Appears) -> list[Operation]:
         """Return the requests that planc sends again, which `per` declares to be harmless.
@@ -292,118 +281,33 @@ class CrossServiceChecks:
                     break
                 await asyncio.sleep(_REPEAT_PAUSE)
 
-    def _of_this_run(self, ids: list[Any] | Unreadable) -> list[Any] | Unreadable:
-        if isinstance(ids, Unreadable) or not self.oplog.is_shared:
-            return ids
-        return [each for each in ids if not self.oplog.is_earlier_value(each)]
+    def _polls(self, wanted: Appears, rule: Rule) -> AppearancePolls:
+        are_records = self._are_records(wanted)
+        seen = self.notes.rows.setdefault(_source(wanted), {})
 
-    async def _poll(
-        self, wanted: Appears, snapshots: list[Snapshot], rule: Rule, lookups: Lookups
-    ) -> str:
-        """Add snapshots until one poll at the deadline succeeds, and return the last error."""
-        within, deadline = rule.within, rule.since + rule.within
-        latest: dict[str, list[Any]] = {}
-        is_lookup, are_records = _is_lookup(wanted), self._are_records(wanted)
-        awaits = self.pace.is_on and wanted.only_awaits
+        def ids_of_this_run(rows: Any) -> list[Any] | Unreadable:
+            if rows and isinstance(rows, list | tuple):
+                seen[wanted.describe()] = rows
+            ids = ids_in(rows, wanted.id, are_records=are_records)
+            if isinstance(ids, Unreadable) or not self.oplog.is_shared:
+                return ids
+            return [each for each in ids if not self.oplog.is_earlier_value(each)]
 
-        def record(began: float, results: list[Results], is_due: bool) -> list[str]:
-            rows = joined_rows(results) if is_lookup else results[0]
-            for value in rows.values():
-                if value and isinstance(value, list | tuple):
-                    self.notes.rows.setdefault(_source(wanted), {})[wanted.describe()] = value
-            found = {
-                node: self._of_this_run(ids_in(value, wanted.id, are_records=are_records))
-                for node, value in rows.items()
-            }
-            errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]
-            ended, final = self.context.now(), is_due and not errors
-            for node, ids in found.items():
-                if not isinstance(ids, Unreadable):
-                    if ids != latest.get(node):
-                        latest[node] = ids
-                    snapshots.append(Snapshot(began, ended, latest[node], node, final))
-            return errors
+        def is_disturbed() -> bool:
+            ends = (each.end for each in self.faults.windows())
+            is_faulty = any(end is None or end > rule.since for end in ends)
+            return is_faulty or self.phases.load_since is not None
 
-        def findings() -> Findings:
-            return check_appearances(self._requests(wanted), snapshots, rule)
-
-        async def confirm(seconds: float, *, has_relapsed: bool, is_due: bool) -> None:
-            calls = [(each.step, each.results) for each in reads]
-            polls = self._confirmation(seconds).polls(calls, has_relapsed=has_relapsed)
-            async for began, results in polls:
-                record(began, results, is_due)
-
-        async def is_complete() -> bool:
-            """Return whether everything has appeared, also in further reads of a balancer."""
-            for _ in range(1 if is_lookup else _EARLY_SERIES):
-                if (found := findings()).awaited or found.has_relapsed:
-                    return False
-                await confirm(min(within, _EARLY_CONFIRMATION), has_relapsed=False, is_due=False)
-            return not findings().has_relapsed and self._is_calm(wanted, rule)
-
-        attempts, is_due, pauses = 0, False, _pauses(within)
-        while True:
-            is_due = is_due or self.context.now() >= deadline
-            may_end = awaits and not is_due and self._is_calm(wanted, rule)
-            if is_lookup:
-                awaited = findings().awaited if self.pace.is_on and snapshots else []
-                reads = await self._look_up(wanted, lookups, awaited, is_due, may_end)
-            else:
-                began, (results,) = await self.pace.read(self.reader, wanted.query)
-                reads = [Read(wanted.query, results, began)]
-            began = min((each.began for each in reads), default=self.context.now())
-            errors = record(began, [each.results for each in reads], is_due)
-            attempts += is_due
-            # Among many lookups, a few may each fail once.
-            tried = lookups.attempts if self.pace.is_on and lookups.has_failed else attempts
-            if is_due and (not errors or tried >= _ATTEMPTS):
-                break
-            if may_end and not errors and lookups.is_covered and await is_complete():
-                record(began, [each.results for each in reads], True)
-                return ""
-            pause, left = next(pauses), deadline - self.context.now()
-            pause = min(pause, _AWAITING_PAUSE) if may_end else pause
-            await asyncio.sleep(_retry_pause(within) if is_due else max(0.0, min(pause, left)))
-            is_due = is_due or left <= pause
-        if within and self._may_add_reads and not errors and not (found := findings()).violations:
-            await confirm(within, has_relapsed=found.has_relapsed, is_due=True)
-        return "; ".join(errors)
-
-    def _is_calm(self, wanted: Appears, rule: Rule) -> bool:
-        """Return whether nothing is under way that could fail a check whose rows have appeared."""
-        is_faulty = any(each.end is None or each.end > rule.since for each in self.faults.windows())
-        if is_faulty or self.phases.load_since is not None:
-            return False
-        return not may_be_refuted(self._requests(wanted), rule)
-
-    async def _look_up(
-        self,
-        wanted: Appears,
-        lookups: Lookups,
-        awaited: Sequence[Request],
-        is_due: bool,
-        may_end: bool,
-    ) -> list[Read]:
-        """Return the latest read of each operation's lookup, after a pass over them."""
-        selection = wanted.operations
-        steps: dict[Hashable, Step] = {}
-        open_operations, open_keys = {id(each.operation) for each in awaited}, set[Hashable]()
-        for operation in self._operations(selection):
-            names, used = names_of(operation, selection), list[Any]()
-            try:
-                step = bind(wanted.query, names, self.context.scope(names=names), used)
-            except Missing as missing:
-                if is_acknowledged(operation, selection.client):
-                    reason = f"its arguments are not known: {missing.message}"
-                    lookups.has_failed = False
-                    return [Read(wanted.query, {"": Unreadable(reason)}, self.context.now())]
-            else:
-                steps[key := canonical(used)] = step
-                open_keys.update([key] if id(operation) in open_operations else ())
-        return await lookups.read(steps, open_keys, is_due=is_due, watches=not may_end)
-
-    def _lookups(self, rule: Rule) -> Lookups:
-        return Lookups(self.reader, self.pace, rule.since + rule.within)
+        return AppearancePolls(
+            wanted,
+            rule,
+            self.context,
+            Lookups(self.reader, self.pace, rule.since + rule.within),
+            partial(self._requests, wanted),
+            ids_of_this_run,
+            is_disturbed,
+            self._confirmation if self._may_add_reads else None,
+        )
 
     def _are_records(self, wanted: Appears) -> bool:
         known = (self._request(wanted, each).id for each in self._operations(wanted.operations))
@@ -412,7 +316,7 @@ class CrossServiceChecks:
     def _samples(self, wanted: Appears) -> list[Any]:
         """Return the ids that the query has returned to other checks, to calls and to flows."""
         query, values = wanted.query, list[Any](self.notes.rows.get(_source(wanted), {}).values())
-        if query.kind == "call" and (_is_lookup(wanted) or not query.arguments[2:]):
+        if query.kind == "call" and (is_lookup(wanted) or not query.arguments[2:]):
             values += [
                 each.value
                 for client, each in sent_operations(self.oplog, self.phases)
@@ -479,7 +383,7 @@ class CrossServiceChecks:
             places = sorted(range(len(subjects)), key=lambda at: not _is_unknown(subjects[at]))
             compared = [compared[at] for at in places]
         rounds = Rounds(self.reader, self.pace, since, within, keyed)
-        pending, pauses = compared, _pauses(within)
+        pending, pauses = compared, pauses_for(within)
         while pending:
             every = len(subjects) <= FEW_KEYS or self.context.now() >= since + within
             await rounds.read([e for e in pending if every or _is_unsettled(e.comparison)])
@@ -487,7 +391,7 @@ class CrossServiceChecks:
             if pending:
                 left = min(each.comparison.due for each in pending) - self.context.now()
                 pause = min(next(pauses), left) if left > 0 else 0.0
-                await asyncio.sleep(max(pause, _retry_pause(within) / 4))
+                await asyncio.sleep(max(pause, retry_pause(within) / 4))
         for each in subjects:
             if not is_timed and each.comparison.state == "late":
                 each.comparison.state = "agreed"
@@ -586,14 +490,10 @@ class CrossServiceChecks:
         ]
 
 
-def _is_lookup(wanted: Appears) -> bool:
-    return uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
-
-
 def _source(wanted: Appears) -> Hashable:
     """Return what queries have in common if the rows of one show what the other can return."""
     query = wanted.query
-    return query.arguments[:2] if query.kind == "call" and _is_lookup(wanted) else query.describe()
+    return query.arguments[:2] if query.kind == "call" and is_lookup(wanted) else query.describe()
 
 
 def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
@@ -606,17 +506,6 @@ def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
 
 def _is_unknown(subject: Subject) -> bool:
     return subject.operation is not None and subject.operation.outcome is Outcome.UNKNOWN
-
-
-def _pauses(within: float) -> Iterator[float]:
-    longest = within / _POLLS
-    yield from (longest * fraction for fraction in _FIRST_PAUSES)
-    while True:
-        yield longest
-
-
-def _retry_pause(within: float) -> float:
-    return min(0.2, within / _POLLS)
 
 
 def _is_unsettled(comparison: Comparison) -> bool:

@@ -12,7 +12,7 @@ from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.compound_expr import Items, Record, Text
-from planc_runtime.plan.cross_service import RESULT, Operations
+from planc_runtime.plan.cross_service import RESULT, Appears, Operations
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Field, NamedValue, Var, subexpressions
 from planc_runtime.plan.scope import Scope
@@ -92,7 +92,12 @@ def _id_of(row: Any, identity: Any, is_record: bool) -> Any:
     )
 
 
-def uses_variables(step: Step, names: Collection[str]) -> bool:
+def is_lookup(wanted: Appears) -> bool:
+    """Return whether the query is made once for each operation."""
+    return _uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
+
+
+def _uses_variables(step: Step, names: Collection[str]) -> bool:
     """Return whether the arguments or the options of a step use one of some variables."""
 
     def uses(part: Any) -> bool:

@@ -1,0 +1,150 @@
+"""The polls of one `appears`, which take snapshots of its query until they decide the check."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Hashable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.cross_service.appearances import (
+    Findings,
+    Request,
+    Rule,
+    Snapshot,
+    check_appearances,
+    may_be_refuted,
+)
+from planc_runtime.engine.calls.read_pace import Results, pauses_for, retry_pause
+from planc_runtime.engine.calls.source_reader import Unreadable
+from planc_runtime.engine.evidence.cross_service_confirmation import Confirmation
+from planc_runtime.engine.evidence.cross_service_lookups import Lookups, Read
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.verdicts.cross_service_values import (
+    bind,
+    is_lookup,
+    joined_rows,
+    names_of,
+)
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.cross_service import Appears
+from planc_runtime.plan.scope import Missing
+
+_ATTEMPTS = 3
+"""The number of attempts of the query after the deadline."""
+_AWAITING_PAUSE = 1.0
+"""The longest pause of a check that can end early."""
+_EARLY_SERIES = 3
+"""The number of series of reads that replace the polls which such a check omits."""
+_EARLY_CONFIRMATION = 5.0
+"""The seconds after which such a series omits the remaining lookups."""
+
+
+@dataclass(slots=True)
+class AppearancePolls:
+    wanted: Appears
+    rule: Rule
+    context: EvalContext
+    lookups: Lookups
+    requests: Callable[[], list[Request]]
+    """Returns the operations that have been sent so far."""
+    ids_in: Callable[[Any], list[Any] | Unreadable]
+    is_disturbed: Callable[[], bool]
+    """Says whether a load or a fault has been active since the check began."""
+    confirmation: Callable[[float], Confirmation] | None
+    """Takes a bound. It is None for the simulators that make no additional reads."""
+    snapshots: list[Snapshot] = field(default_factory=list)
+    error: str = ""
+    """The reason why no snapshot is final, if none is."""
+    _latest: dict[str, list[Any]] = field(default_factory=dict)
+
+    async def run(self) -> None:
+        """Add snapshots until one poll at the deadline succeeds, or the check can end early."""
+        now, lookups, within = self.context.now, self.lookups, self.rule.within
+        deadline = self.rule.since + within
+        attempts, is_due, pauses = 0, False, pauses_for(within)
+        while True:
+            is_due = is_due or now() >= deadline
+            may_end = not is_due and self._may_end()
+            reads = await self._read(is_due, may_end)
+            began = min((each.began for each in reads), default=now())
+            errors = self._record(began, [each.results for each in reads], is_due)
+            attempts += is_due
+            # Among many lookups, a few may each fail once.
+            tried = lookups.attempts if lookups.pace.is_on and lookups.has_failed else attempts
+            if is_due and (not errors or tried >= _ATTEMPTS):
+                break
+            if may_end and not errors and lookups.is_covered and await self._is_complete(reads):
+                self._record(began, [each.results for each in reads], True)
+                return
+            pause, left = next(pauses), deadline - now()
+            pause = min(pause, _AWAITING_PAUSE) if may_end else pause
+            await asyncio.sleep(retry_pause(within) if is_due else max(0.0, min(pause, left)))
+            is_due = is_due or left <= pause
+        self.error = "; ".join(errors)
+        if within and not errors and not (found := self._findings()).violations:
+            await self._confirm(reads, within, has_relapsed=found.has_relapsed, is_due=True)
+
+    def _may_end(self) -> bool:
+        """Return whether nothing is under way that could fail a check whose rows have appeared."""
+        if not (self.lookups.pace.is_on and self.wanted.only_awaits) or self.is_disturbed():
+            return False
+        return not may_be_refuted(self.requests(), self.rule)
+
+    async def _is_complete(self, reads: Sequence[Read]) -> bool:
+        """Return whether everything has appeared, also in further reads of a balancer."""
+        seconds = min(self.rule.within, _EARLY_CONFIRMATION)
+        for _ in range(1 if is_lookup(self.wanted) else _EARLY_SERIES):
+            if (found := self._findings()).awaited or found.has_relapsed:
+                return False
+            await self._confirm(reads, seconds, has_relapsed=False, is_due=False)
+        return not self._findings().has_relapsed and self._may_end()
+
+    async def _confirm(
+        self, reads: Sequence[Read], seconds: float, *, has_relapsed: bool, is_due: bool
+    ) -> None:
+        if self.confirmation is not None:
+            calls = [(each.step, each.results) for each in reads]
+            polls = self.confirmation(seconds).polls(calls, has_relapsed=has_relapsed)
+            async for began, results in polls:
+                self._record(began, results, is_due)
+
+    def _findings(self) -> Findings:
+        return check_appearances(self.requests(), self.snapshots, self.rule)
+
+    def _record(self, began: float, results: list[Results], is_due: bool) -> list[str]:
+        """Add a snapshot for each node that has answered, and return the errors of the others."""
+        rows = joined_rows(results) if is_lookup(self.wanted) else results[0]
+        found = {node: self.ids_in(value) for node, value in rows.items()}
+        errors = [each.reason for each in found.values() if isinstance(each, Unreadable)]
+        ended, final = self.context.now(), is_due and not errors
+        for node, ids in found.items():
+            if not isinstance(ids, Unreadable):
+                if ids != self._latest.get(node):
+                    self._latest[node] = ids
+                self.snapshots.append(Snapshot(began, ended, self._latest[node], node, final))
+        return errors
+
+    async def _read(self, is_due: bool, may_end: bool) -> list[Read]:
+        """Return the read of the query, or the latest read of each operation's lookup."""
+        query, lookups = self.wanted.query, self.lookups
+        if not is_lookup(self.wanted):
+            began, (results,) = await lookups.pace.read(lookups.reader, query)
+            return [Read(query, results, began)]
+        awaited = self._findings().awaited if lookups.pace.is_on and self.snapshots else []
+        open_operations, open_keys = {id(each.operation) for each in awaited}, set[Hashable]()
+        steps: dict[Hashable, Step] = {}
+        for each in self.requests():
+            names, used = names_of(each.operation, self.wanted.operations), list[Any]()
+            try:
+                step = bind(query, names, self.context.scope(names=names), used)
+            except Missing as missing:
+                if each.acknowledged:
+                    reason = f"its arguments are not known: {missing.message}"
+                    lookups.has_failed = False
+                    return [Read(query, {"": Unreadable(reason)}, self.context.now())]
+            else:
+                steps[key := canonical(used)] = step
+                open_keys.update([key] if id(each.operation) in open_operations else ())
+        return await lookups.read(steps, open_keys, is_due=is_due, watches=not may_end)
