@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 from random import Random
@@ -168,15 +169,13 @@ def test_a_hunt_keeps_the_set_up_the_login_and_each_check_once(tmp_path: Path) -
     assert "planc/incidents" not in text
 
 
-@pytest.mark.parametrize("operation", ["create", "change"])
+@pytest.mark.parametrize(("operation", "check"), [("create", "create"), ("change", "update")])
 def test_at_failure_points_a_check_leaves_out_the_records_that_flows_change(
-    tmp_path: Path, operation: str
+    tmp_path: Path, operation: str, check: str
 ) -> None:
     write(tmp_path)
     subject = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == operation)
     parts = ScenarioParts(subject, ())
     text = compiled(tmp_path, Trial(parts.base([parts.warm_up], parts.operation), (), None, 0))
-    assert "shop.create of some_create by n" in text
-    assert ("shop.create of one_create by n" in text) == (operation == "create")
-    assert "shop.create by n" not in text
-    assert "mix        change 100%" in text
+    checked = re.findall(r"every acknowledged shop\.(.*) by n", text)
+    assert checked == [check]

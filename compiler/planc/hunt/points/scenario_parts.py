@@ -35,7 +35,6 @@ class ScenarioParts:
         self._text = SyntaxPrinter(self._sources).text
         self._workloads: dict[str, n.Node] = {}
         self._origins: dict[str, SentOperation] = {}
-        self._in_flows = {name for each in subject.base.operations for name in each.sends}
         self.warm_up = self._workload("some", subject.warm_up, _SOME, is_large=True)
         self.operation = self._workload("one", subject.operation, 1)
 
@@ -48,12 +47,8 @@ class ScenarioParts:
         waits = [each for each in checks if is_readiness(each)]
         rest = [each for each in checks if not is_readiness(each)]
         before = (*base.steps[: base.target_index], *self._other_operations(checks), *before)
-        if script is not None and self._is_checked_by_workload(self._subject.operation):
-            # A check of the interrupted operation alone would have nothing to compare.
-            before = (*before, replace(self.operation))
-        loads = [e for step in (*before, target) if isinstance(step, Load) for e in step.workloads]
-        sent = set(names_in((*loads, *(script or ()))))
-        rest = [each for check in rest for each in self._for_each_sender(check, sent)]
+        steps = (e.workloads if isinstance(e, Load) else e for e in (*before, target))
+        rest = [*self._for_sent_operations(rest, (*steps, *(script or ())))]
         base = replace(
             base, steps=(*before, target, *waits, *self._follow_up(), *rest, *self._later_flows())
         )
@@ -140,45 +135,51 @@ class ScenarioParts:
         for part in walk(step):
             is_keyless = isinstance(part, n.ExpectHistory) and not self._subject.operation.uses_keys
             workload = getattr(part, "workload", None)
-            is_general = isinstance(part, n.OperationSelection) and not self._is_narrowed(part)
+            is_general = isinstance(part, n.OperationSelection) and not self._other_flows(part)
             if workload and (is_keyless or is_general):
-                text = _with_workload(text, workload.id, "")
+                text = _without_workload(text, workload)
         return step if text == original else self.parse([text])[0]
 
-    def _is_narrowed(self, selection: n.OperationSelection) -> bool:
-        """Return whether `of` keeps flows out of a check. They may change what they create."""
-        return selection.workload is not None and selection.operation.id in self._in_flows
+    def _other_flows(self, selection: n.OperationSelection) -> list[SentOperation]:
+        """Return the flows that `of` keeps out of a check. They may change what they create."""
+        return [
+            each
+            for each in self._subject.base.operations
+            if selection.operation.id in each.sends
+            if selection.workload is not None and selection.workload.id != each.workload
+        ]
 
-    def _for_each_sender(self, check: n.Node, sent: Collection[str]) -> Iterator[n.Node]:
-        """Repeat a narrowed check for each workload that stands for the one after its `of`."""
-        selections = (each for each in walk(check) if isinstance(each, n.OperationSelection))
-        selection = next(filter(self._is_narrowed, selections), None)
-        if selection is None or selection.workload is None:
-            yield check
-            return
-        own, wanted = selection.workload.id, selection.operation.id
-        yield from [check] if own in sent else ()
-        for each, origin in self._origins.items():
-            if each in sent and origin.workload == own and wanted in (origin.name, *origin.sends):
-                copies = self.parse([_with_workload(self._text(check), own, each)])
-                yield from filter(self._applies, copies)
+    def _for_sent_operations(self, checks: Sequence[n.Node], steps: object) -> Iterator[n.Node]:
+        """Leave out the checks whose operation some steps send only in other flows, or never."""
+        operations, named = self._subject.base.operations, set(names_in(steps))
+        called = {
+            e.operation.id for e in walk((steps, tuple(checks))) if isinstance(e, n.ClientCall)
+        }
+        sent = [each for each in operations if each.workload in named or each.name in called]
+        sent += (origin for each, origin in self._origins.items() if each in named)
+        for check in checks:
+            selection = next((e for e in walk(check) if isinstance(e, n.OperationSelection)), None)
+            if selection is None:
+                yield check
+                continue
+            wanted, others = selection.operation.id, self._other_flows(selection)
+            senders = [each for each in operations if wanted in (each.name, *each.sends)]
+            if senders and not any(each in sent for each in senders):
+                continue
+            if selection.workload is None or any(each in sent for each in others):
+                is_kept = selection.workload is None or selection.workload.id in named
+                yield from [check] if is_kept else ()
+            else:
+                general = self.parse([_without_workload(self._text(check), selection.workload)])
+                yield from filter(self._applies, general)
 
     def _other_operations(self, checks: Sequence[n.Node]) -> Iterator[Load]:
         """Yield the loads of the other operations that the checks are about."""
         subject = self._subject
-        sent = [subject.operation, subject.warm_up]
-        selections = [e for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)]
+        named = {e.operation.id for e in walk(tuple(checks)) if isinstance(e, n.OperationSelection)}
         for each in subject.base.operations:
-            for selection in selections:
-                if self._serves(each, selection) and not any(
-                    self._serves(e, selection) for e in sent
-                ):
-                    sent.append(each)
-                    yield self._workload("some", each, _SOME)
-
-    def _serves(self, operation: SentOperation, selection: n.OperationSelection) -> bool:
-        is_selected = selection.workload is None or selection.workload.id == operation.workload
-        return is_selected and selection.operation.id in (operation.name, *operation.sends)
+            if each.name in named - {subject.operation.name, subject.warm_up.name}:
+                yield self._workload("some", each, _SOME)
 
     @property
     def has_checks(self) -> bool:
@@ -232,11 +233,6 @@ class ScenarioParts:
         self._origins[identifier] = operation
         return Load((name(identifier),), None, None, ())
 
-    def _is_checked_by_workload(self, operation: SentOperation) -> bool:
-        parts = walk(tuple(self._subject.base.step_nodes()))
-        selections = (each for each in parts if isinstance(each, n.OperationSelection))
-        return any(self._is_narrowed(e) and self._serves(operation, e) for e in selections)
-
     def parse(self, statements: Iterable[str]) -> tuple[n.Node, ...]:
         indented = "".join(f"  {line}\n" for each in statements for line in each.splitlines())
         [scenario] = self._file(f'scenario "s" {{\n{indented}}}').declarations
@@ -251,8 +247,8 @@ class ScenarioParts:
         return tree
 
 
-def _with_workload(check: str, old: str, new: str) -> str:
-    return re.sub(rf"\s+of\s+{re.escape(old)}\b", new and f" of {new}", check)
+def _without_workload(check: str, workload: n.Name) -> str:
+    return re.sub(rf"\s+of\s+{re.escape(workload.id)}\b", "", check)
 
 
 def is_readiness(step: n.Node) -> bool:
