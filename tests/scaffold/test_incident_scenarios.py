@@ -18,7 +18,7 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.opening import episodes
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.points.scenario_parts import ScenarioParts
+from planc.hunt.points.scripts import Scripts
 from planc.hunt.points.subjects import subjects_of
 from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan
@@ -169,13 +169,18 @@ def test_a_hunt_keeps_the_set_up_the_login_and_each_check_once(tmp_path: Path) -
     assert "planc/incidents" not in text
 
 
-@pytest.mark.parametrize(("operation", "check"), [("create", "create"), ("change", "update")])
-def test_at_failure_points_a_check_leaves_out_the_records_that_flows_change(
-    tmp_path: Path, operation: str, check: str
+@pytest.mark.parametrize(
+    ("subject", "checks"),
+    [
+        ("create", ["create"]),
+        ("change", ["create of creations", "update"]),
+        ("whole load", ["create of creations", "update"]),
+    ],
+)
+def test_a_failure_point_checks_its_operation_but_no_record_that_a_flow_has_changed(
+    tmp_path: Path, subject: str, checks: list[str]
 ) -> None:
     write(tmp_path)
-    subject = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == operation)
-    parts = ScenarioParts(subject, ())
-    text = compiled(tmp_path, Trial(parts.base([parts.warm_up], parts.operation), (), None, 0))
-    checked = re.findall(r"every acknowledged shop\.(.*) by n", text)
-    assert checked == [check]
+    found = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == subject)
+    text = compiled(tmp_path, Scripts(found, None).loop(None, 1, 0))
+    assert re.findall(r"every acknowledged shop\.(.*) by n", text) == checks

@@ -70,7 +70,23 @@ class ScenarioParts:
     def load(self, longest: float) -> Load:
         """Return the plan's own load, for no more than some seconds."""
         load = self._subject.base.target_load
-        return replace(load, seconds=load.seconds and min(load.seconds, longest), invariants=())
+        load = replace(load, seconds=load.seconds and min(load.seconds, longest), invariants=())
+        hiding = self._hiding_workloads()
+        return replace(load, workloads=tuple(e for e in load.workloads if e.id not in hiding))
+
+    def _hiding_workloads(self) -> set[str]:
+        """Return the workloads beside which a check cannot lose its `of`, and so take in the
+        subject's operation.
+        """
+        operation, parts = self._subject.operation, walk(tuple(self._checks()))
+        return {
+            flow.workload
+            for each in parts
+            if isinstance(each, n.OperationSelection) and not self._subject.is_load
+            if each.workload is not None and each.workload.id == operation.workload
+            if each.operation.id in (operation.name, *operation.sends)
+            for flow in self._other_flows(each)
+        }
 
     def single_writes(self) -> list[Load]:
         operations = self._subject.base.operations
