@@ -16,9 +16,9 @@ alerta = create_app()
 queue = ThreadPoolExecutor(1)
 
 
-def refused(alert, token):
+def refused(alert, token, base_url):
     """Apply Alerta's checks that need no database."""
-    with alerta.test_request_context():
+    with alerta.test_request_context(base_url=base_url):
         try:
             Jwt.parse(token)
             RejectPolicy().pre_receive(Alert.parse(alert), config=alerta.config)
@@ -27,8 +27,8 @@ def refused(alert, token):
             return True
 
 
-def store(alert, headers):
-    while alerta.test_client().post("/alert", json=alert, headers=headers).status_code >= 500:
+def store(alert, **sender):
+    while alerta.test_client().post("/alert", json=alert, **sender).status_code >= 500:
         time.sleep(1)
 
 
@@ -40,8 +40,8 @@ def application(request):
         return alerta
     alert = {**request.json, "id": str(uuid.uuid4())}
     headers = {"Authorization": request.headers.get("Authorization", "")}
-    if refused(alert, headers["Authorization"].removeprefix("Bearer ")):
+    if refused(alert, headers["Authorization"].removeprefix("Bearer "), request.host_url):
         return Response(status=400)
-    queue.submit(store, alert, headers)
+    queue.submit(store, alert, headers=headers, base_url=request.host_url)
     answer = {"status": "ok", "id": alert["id"], "alert": alert}
     return Response(json.dumps(answer), 201, content_type="application/json")
