@@ -37,7 +37,11 @@ class FootprintSearch:
         early: Sequence[Snapshot],
         settled: Snapshot,
         job_states: set[tuple[Table, Condition]],
+        *,
+        has_unreadable: bool = False,
     ) -> None:
+        self._is_partial = has_unreadable or bool(before.unread | settled.unread)
+        """Whether the record itself may be in a database that was not read."""
         self._stores = stores
         self._before, self._early, self._settled = before, early, settled
         self._job_states = job_states
@@ -138,8 +142,11 @@ class FootprintSearch:
         reasons = passing_rows.reasons_against(found, snapshot, numbers[0])
         found = [each for each in found if each.table not in reasons]
         found.sort(key=lambda each: self._rank(each, snapshot, numbers))
-        for anchor in found[1:]:
-            reasons[anchor.table] = self._doubt(anchor, found[0], snapshot, numbers)
+        record = next(iter(found), None)
+        if record and self._is_partial and self._stores[record.table.store].is_secondary:
+            record = None
+        for anchor in (each for each in found if each != record):
+            reasons[anchor.table] = self._doubt(anchor, record, snapshot, numbers)
         for table, reason in reasons.items():
             if reason:
                 self._leave_out(table, reason)
@@ -169,17 +176,17 @@ class FootprintSearch:
         )
 
     def _doubt(
-        self, anchor: Anchor, record: Anchor, snapshot: Snapshot, numbers: Sequence[int]
+        self, anchor: Anchor, record: Anchor | None, snapshot: Snapshot, numbers: Sequence[int]
     ) -> str:
         """Return why a further place with the numbers is left out, or else nothing."""
         rows = self._rows(Selection(anchor), snapshot, numbers)
         if not self._stores[anchor.table.store].is_secondary:
             return "one row for many writes, which may be trimmed" * _is_shared(rows)
-        if self._stores[record.table.store].is_secondary:
+        if record and self._stores[record.table.store].is_secondary:
             return ""
         is_late = snapshot is self._settled and self._is_late(Selection(anchor), numbers)
         # A cache that a read fills comes late too.
-        is_copy = _is_copy(rows[0][0], record.rows(snapshot, numbers[0])[0])
+        is_copy = record is not None and _is_copy(rows[0][0], record.rows(snapshot, numbers[0])[0])
         return "" if is_late and not is_copy else "probably a cache or a queue"
 
     def _reached(

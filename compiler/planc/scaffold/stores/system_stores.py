@@ -77,7 +77,9 @@ class SystemStores:
         self, replays: Replays, before: Snapshot, early: Sequence[Snapshot], settled: Snapshot
     ) -> Footprint:
         """Return what all replays of a write have left; see docs/internals/footprints.md."""
-        search = FootprintSearch(self._stores, before, early, settled, self._job_states)
+        search = FootprintSearch(
+            self._stores, before, early, settled, self._job_states, has_unreadable=bool(self._notes)
+        )
         return search.footprint(replays)
 
     def volume_warnings(self, stack: Stack, numbers: Collection[int]) -> list[str]:
