@@ -21,7 +21,7 @@ from planc.runner.engine.site import EngineSite
 from planc.runner.request import RunRequest
 from planc.runner_image.project_packages import named_modules, used_packages
 from planc.scaffold import survey_exchange
-from planc.scaffold.stack_facts import Entry
+from planc.scaffold.survey.entries import Entry
 from planc_runtime.container_engine.connection import stream_error
 from planc_runtime.container_engine.runner_context import OWNED_LABEL, RunnerContext
 from planc_runtime.remote import protocol, received_files

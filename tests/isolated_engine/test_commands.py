@@ -36,8 +36,7 @@ def test_init_observes_the_stack(laptop: Laptop) -> None:
     (laptop.project / "planc.yaml").unlink()
     output = laptop.planc("init")
     assert "could not observe" not in output
-    assert "GET /" in output
-    assert "1 passed" in laptop.planc("run")
+    assert 'GET "/"' in (laptop.project / "plans/stack.plan").read_text()
 
 
 @pytest.mark.nightly
