@@ -20,10 +20,10 @@ _HOW_TO_RECORD = (
 
 
 def summary_lines(plan: StackPlan) -> list[str]:
-    sections = {
+    sections: dict[str, Iterable[str]] = {
         "the plan checks that each acknowledged": _checked(plan),
         "it exercises:": _exercised(plan),
-        "it does not check:": _unchecked(plan),
+        "it does not check:": dict.fromkeys(_unchecked(plan)),
         "a run is inconclusive, because this was not seen:": _gaps(plan),
     }
     lines = []
@@ -40,9 +40,13 @@ def _checked(plan: StackPlan) -> Iterator[str]:
             for each in plan.checks
             if each.write is write and not (each.is_wait and write.footprint.marks)
         ]
+        earlier = plan.facts.writes[: plan.facts.writes.index(write)]
+        is_twin = any(
+            e.step.label == write.step.label and e.step.index in write.step.needs for e in earlier
+        )
         if write.listing and write.listing.shows_latest:
             claims.append(f"is in {write.listing.step.label} after each incident")
-        yield from [write.step.label] if claims else ()
+        yield from [f"{write.step.label}{', for an existing record' * is_twin}"] if claims else ()
         yield from (f"  {each}" for each in claims)
 
 

@@ -8,8 +8,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from planc.vocabulary.faults import FAULTS
-
 
 class Victim(Enum):
     """The clusters to which an incident happens."""
@@ -36,13 +34,6 @@ class Blow:
     hits_callers: bool = False
     """Whether it hits all replicas of the services that depend on the victim instead."""
     outlasts_load: bool = False
-
-    def statement(self, target: str) -> str:
-        """Return the fault of the first kind, without its `at`."""
-        slots = {"nodes": target, "links": f"links of {target}"}
-        amount = duration_text(self.delay) if self.delay else ""
-        fault = FAULTS[self.kinds[0]].render(lambda slot: slots.get(slot, amount))
-        return f"{fault} for {duration_text(self.length)}" if self.length else fault
 
 
 @dataclass(frozen=True)

@@ -119,7 +119,8 @@ class WriteTrials:
             late += len(trial.done) * write.is_late
             self.pending += [step] if not write.is_late and self._is_pending(trial) else []
             yield write, trial.done
-        self.job_seconds = max(busy, _POLL_SECONDS) / late if late else 0.0
+        # The last change is seen up to two polls after it has happened.
+        self.job_seconds = max(busy - 2 * _POLL_SECONDS, _POLL_SECONDS / 10) / late if late else 0.0
 
     def _is_pending(self, trial: _Trial) -> bool:
         visit = trial.done[0]

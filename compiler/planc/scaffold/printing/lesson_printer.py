@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from planc.scaffold.learning.lessons import Lesson
 from planc.scaffold.learning.steps import Script, Step
@@ -19,6 +20,13 @@ THINK_SECONDS = 0.1
 _CLIENTS, _CLIENTS_WITH_FORMS, _CLIENTS_WITH_CHANGES = 2, 4, 7
 """A flow occupies its client while it waits."""
 _MAX_READS = 4
+_SLOW_JOB, _WORKER_RESERVE = 0.05, 1.5
+
+
+class _Share(NamedTuple):
+    operation: str
+    weight: int
+    clients: int
 
 
 def add_lesson(
@@ -26,30 +34,35 @@ def add_lesson(
 ) -> None:
     script, reads = lesson.script, list(_reads(lesson))
     session = SessionPrinter(lesson, reads, names, draft)
-    weights: dict[Door, dict[str, int]] = {}
-    counts: dict[Door, int] = {}
+    loads: dict[tuple[Door, bool], list[_Share]] = {}
+    late = {each.step.index for each in lesson.writes if each.is_late}
     # A change is probed only if it starts a job, because its flow takes a second.
     probed = [e for e in lesson.writes if script.subject(e.step) is None or e.is_late]
     for write in lesson.writes:
         step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
         draft.checks += checks.checks()
         name, count = session.flow(write, f"{session.operation(step)}_flow", checks.cache_fill())
-        weights.setdefault(step.door, {})[name] = 3 if script.subject(step) is None else 1
-        counts[step.door] = max(counts.get(step.door, 0), _clients(script, step))
+        is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
+        share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
+        loads.setdefault((step.door, is_slow), []).append(share)
         if write in (probed or lesson.writes[:1]):
             if listed := checks.list_probe():
                 name, count = session.flow(write, f"{session.operation(step)}_and_list", [], listed)
             call = session.client(step.door).call(name, ", ".join(["unique_number()"] * count))
             draft.probes.append(Probe(call, lesson, step.index))
     for step in reads:
-        weights.setdefault(step.door, {})[name := session.operation(step)] = 1
+        name = session.operation(step)
+        loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
         draft.probes.append(Probe(session.client(step.door).call(name), lesson, step.index))
-    for door, each in weights.items():
-        clients = counts.get(door, _CLIENTS)
-        # More jobs than a worker can do would pile up, and look like lost ones.
-        think = max(THINK_SECONDS, 2 * clients * lesson.job_seconds)
-        name = names.unique(f"{plan_name(door.service)}_traffic")
-        draft.workloads.append(Workload(name, session.client(door), each, clients, think))
+    for (door, is_slow), shares in loads.items():
+        clients, think = max(each.clients for each in shares), THINK_SECONDS
+        if is_slow:
+            # More jobs than a worker can do would pile up, and look like lost ones.
+            clients = min(clients, _CLIENTS_WITH_FORMS)
+            think = _WORKER_RESERVE * clients * lesson.job_seconds
+        name = names.unique(f"{plan_name(door.service)}_{'jobs' if is_slow else 'traffic'}")
+        weights = {each.operation: each.weight for each in shares}
+        draft.workloads.append(Workload(name, session.client(door), weights, clients, think))
 
 
 def _clients(script: Script, write: Step) -> int:
