@@ -32,7 +32,7 @@ class Shop(Service):
     async def on_create(self, _, item):
         number = self.writes = self.writes + 1
         if self.has("refuses") and number % 9 == 0:
-            self.later(2, self.shipped.__setitem__, number, item)
+            self.later(LEASE, self.shipped.__setitem__, number, item)
             return Status(409)
         self.record("order", number, item)
         self.orders[number] = item
