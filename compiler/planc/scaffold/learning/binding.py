@@ -190,6 +190,8 @@ class _Binder:
     def _field(self, name: str, value: str | int, *, is_typed: bool) -> Slot:
         short, is_id = re.sub(r".*\[(\w+)\]", r"\1", name), bool(ID.fullmatch(name))
         noun = field_noun(short) or self._use.noun
+        if noun == "parent":
+            noun, is_id = self._use.noun, True
         use = replace(self._use, value=str(value), name=name, noun=noun, is_id=is_id)
         use = replace(use, is_secret=self._credentials.is_secret(name, value))
         if value == "":

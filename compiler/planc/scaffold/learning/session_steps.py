@@ -1,7 +1,7 @@
 """The `python` steps of the scenario in which `planc init` learns, inside the test network.
 
-Between them the scenario pauses the workers, so that what a job does can be told from what its
-request does.
+Between them the scenario pauses the workers, so that what a job does can be separated from what
+its request does.
 """
 
 from __future__ import annotations
