@@ -10,8 +10,8 @@ from planc.scaffold.learning.lessons import Lesson
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.stack_session import StackSessions
-from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.compose.stack import Stack
 
 _ROUNDS = 2
