@@ -4,24 +4,23 @@ from __future__ import annotations
 
 import json
 import shutil
-from http.client import HTTPMessage
 from pathlib import Path
-from typing import Any
 
 import pytest
 from tests.scaffold import notes_api
+from tests.scaffold.guessed_plans import Clock, guessed, learned, summary_of
 
 from planc.cli.main import main
 from planc.hunt.base_scenario import Load
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.syntax_node_helpers import has_upgrade
 from planc.project.project import Project
-from planc.scaffold.plan_summary import summary_lines
-from planc.scaffold.stack_facts import Entry
+from planc.scaffold.learning import learner, write_trials
+from planc.scaffold.learning.replay import Send
+from planc.scaffold.recording.exchanges import Answer, Door, SentRequest
 from planc.scaffold.stack_plan import StackPlan
-from planc.scaffold.survey import background_work, operation_trials, stack_survey
+from planc.scaffold.survey import guessed_session, operation_trials
 from planc.scaffold.survey.http_sender import HttpSender
-from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
 from planc_vocabulary.compose.loader import load_stack
 
 SERVICE = """service notes {
@@ -57,43 +56,34 @@ VERDICTS = {
 }
 
 
-class Clock:
-    now = 0.0
-
-    def monotonic(self) -> float:
-        self.now += 0.001
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
-
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    for module in (background_work, operation_trials):
+    for module in (guessed_session, operation_trials, learner, write_trials):
         monkeypatch.setattr(module, "time", Clock())
-    monkeypatch.setattr(stack_survey, "_QUIET_SECONDS", 0)
     Path("compose.yaml").write_text("services: {api: {image: x}}\n")
 
 
-def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
+def fresh(traits: str, *, is_described: bool = True) -> Send:
     notes = notes_api.Notes(traits)
 
-    def exchange(_: Any, method: str, path: str, headers: Any, body: str) -> Any:
-        is_hidden = documents and path == "/openapi.json"
-        status, text = (404, "") if is_hidden else notes.answer(method, path, body)
-        return status, HTTPMessage(), text
+    def send(door: Door, request: SentRequest) -> Answer:
+        if request.target == "/openapi.json" and not is_described:
+            return Answer(404)
+        status, text = notes.answer(request.method, request.target, request.body.decode())
+        return Answer(status, text=text)
 
-    networks = NodeNetworks(nodes := [RunningNode("api", ("127.0.0.1",), None)])
-    order = stack_survey.SurveyOrder(
-        Path.cwd(), ["api"], [Entry("api", 8000)], ["api"], [], {}, documents or {}, may_write=True
-    )
+    return send
+
+
+def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
+    send = fresh(traits, is_described=not documents)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(HttpSender, "_exchange", exchange)
-        patch.setattr(networks, "ports", lambda service: [8000])
-        facts = stack_survey.StackSurvey(order, nodes, networks).facts()
-    return StackPlan(load_stack(".", ["compose.yaml"]), facts)
+        patch.setattr(HttpSender, "exchange", lambda self, request: send(self.door, request))
+        guesses = guessed(8000, documents)
+    plan = learned(guesses, fresh(traits))
+    plan.facts.missing["upgrade"] = "it takes no time on sim"
+    return StackPlan(plan.stack, plan.facts)
 
 
 @pytest.mark.process
@@ -105,7 +95,7 @@ def test_each_api_gets_its_verdict(half: int) -> None:
     shutil.copy(notes_api.__file__, "plans")
     for index, traits in enumerate(wanted):
         text = plan_for(traits).text(SERVICE.replace("TRAITS", traits))
-        text = text.replace("only on docker", "").replace("patience = 30s", "patience = 6s")
+        text = text.replace("patience = 30s", "patience = 6s")
         Path(f"plans/p{index}.plan").write_text(text.replace('scenario "', f'scenario "{traits}: '))
     assert main(["lint"]) == 0
 
@@ -117,12 +107,12 @@ def test_each_api_gets_its_verdict(half: int) -> None:
         traits, because = summary["title"].partition(":")[0], summary.get("because", "")
         cause = VERDICTS[traits][1]
         found[traits] = summary["verdict"], cause if cause in because else because
-    assert found == wanted
+    assert found == wanted, "\n".join(f"{k}: {v}" for k, v in found.items() if v != wanted[k])
 
 
 def test_a_field_that_the_write_sets_is_not_called_work() -> None:
     plan = plan_for("")
-    summary = "\n".join(summary_lines(plan))
+    summary = summary_of(plan)
 
     assert "`status`" not in summary
     assert "each POST /notes is listed once: GET /notes" in summary

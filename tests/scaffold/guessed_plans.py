@@ -1,0 +1,69 @@
+"""The steps of `planc init` without a recording, for one server and without containers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from contextlib import closing
+from pathlib import Path
+
+from planc.scaffold.learning.learner import Learner
+from planc.scaffold.learning.replay import Send
+from planc.scaffold.plan_summary import summary_lines
+from planc.scaffold.recording.exchanges import Answer, Door, SentRequest
+from planc.scaffold.stack_facts import StackFacts
+from planc.scaffold.stack_plan import StackPlan
+from planc.scaffold.stores.system_stores import SystemStores
+from planc.scaffold.survey.entries import Entry, Guesses
+from planc.scaffold.survey.http_sender import HttpSender
+from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
+from planc.scaffold.survey.stack_survey import StackSurvey, SurveyOrder
+from planc_vocabulary.compose.loader import load_stack
+
+LOOPBACK = "127.0.0.1"
+
+
+class Clock:
+    """Stands for the module `time`, so that waiting takes none."""
+
+    now = 0.0
+
+    def monotonic(self) -> float:
+        self.now += 0.001
+        return self.now
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds
+
+
+def guessed(port: int, documents: Mapping[str, str] | None = None) -> Guesses:
+    root = Path.cwd()
+    entries = [Entry("api", port)]
+    order = SurveyOrder(root, ["api"], entries, ["api"], [root], {}, dict(documents or {}), True)
+    with closing(NodeNetworks(nodes := [RunningNode("api", (LOOPBACK,), None)])) as networks:
+        networks.ports = lambda service: [port]  # type: ignore[method-assign]
+        return StackSurvey(order, nodes, networks).guesses()
+
+
+def http_to(port: int) -> Send:
+    def send(door: Door, request: SentRequest) -> Answer:
+        return HttpSender(LOOPBACK, Door(door.service, port), float("inf")).exchange(request)
+
+    return send
+
+
+def learned(guesses: Guesses, send: Send, *, has_worker: bool = False) -> StackPlan:
+    """`send` leads to a fresh instance of the server that was surveyed."""
+    exchanges = [each for entry in guesses.entries for each in entry.exchanges]
+    facts = StackFacts(is_observed=True, entries=guesses.entries, notes=guesses.notes)
+    reached: Callable[[], frozenset[str]] = lambda: frozenset({"api"})  # noqa: E731
+    if exchanges:
+        learner = Learner(exchanges, send, lambda: reached, facts.notes)
+        learner.prepare(SystemStores({}), has_worker=has_worker)
+        learner.send(is_held=False)
+        learner.conclude()
+        facts.lessons.append(learner.lesson)
+    return StackPlan(load_stack(".", ["compose.yaml"]), facts)
+
+
+def summary_of(plan: StackPlan) -> str:
+    return "\n".join(summary_lines(plan))
