@@ -46,6 +46,8 @@ class Notes:
         match method, *url.path.split("/")[1:]:
             case "GET", "health":
                 return 200, True
+            case "GET", "notes" if self.has("unlisted"):
+                return 200, []
             case _, "notes", *_ if self.has("no-table"):
                 return 500, None
             case "POST", "notes":

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -38,21 +39,21 @@ VERDICTS = {
     "newest soft flag": ("passed", ""),
     "slug gone-403": ("passed", ""),
     "list-only": ("passed", ""),
-    "stale-record-PUT": ("failed", "effect_of_put"),
-    "stale-record-PATCH flag": ("failed", "effect_of_patch"),
-    "stale-record-DELETE soft": ("failed", "effect_of_delete"),
-    "stale-list-POST": ("failed", "times_in"),
-    "stale-list-PUT pages": ("failed", "times_in"),
-    "stale-list-DELETE newest": ("failed", "times_in"),
-    "no-update": ("failed", "effect_of_put"),
-    "twice newest": ("failed", "copies == 1"),
+    "stale-record-PUT": ("failed", "update_note"),
+    "stale-record-PATCH flag": ("failed", "update_note"),
+    "stale-record-DELETE soft": ("failed", "delete_note"),
+    "stale-list-POST": ("failed", "_and_list"),
+    "stale-list-PUT pages": ("failed", "update_note"),
+    "stale-list-DELETE newest": ("failed", "delete_note"),
+    "no-update": ("failed", "update_note"),
+    "twice newest": ("failed", "create_note"),
     "restart-doubles pages upper": ("failed", "duplicated"),
-    "restart-undoes-DELETE": ("failed", "missing"),
+    "restart-undoes-DELETE": ("failed", "still present"),
     "restart-undoes-PUT list-only": ("failed", "missing"),
-    "job lossy": ("failed", "post_notes_2"),
+    "job lossy": ("failed", "create_note"),
     "job no-worker": ("inconclusive", "the end of the work"),
-    "no-table": ("inconclusive", "other than a health check"),
-    "stale-list-POST stale-list-PUT stale-list-DELETE": ("failed", "times_in"),
+    "no-table": ("inconclusive", "a checked write"),
+    "stale-list-POST stale-list-PUT stale-list-DELETE": ("failed", "_and_list"),
 }
 
 
@@ -81,9 +82,7 @@ def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(HttpSender, "exchange", lambda self, request: send(self.door, request))
         guesses = guessed(8000, documents)
-    plan = learned(guesses, fresh(traits))
-    plan.facts.missing["upgrade"] = "it takes no time on sim"
-    return StackPlan(plan.stack, plan.facts)
+    return learned(guesses, fresh(traits))
 
 
 @pytest.mark.process
@@ -96,6 +95,9 @@ def test_each_api_gets_its_verdict(half: int) -> None:
     for index, traits in enumerate(wanted):
         text = plan_for(traits).text(SERVICE.replace("TRAITS", traits))
         text = text.replace("patience = 30s", "patience = 6s")
+        # One restart is enough, and an upgrade takes no time on `sim`.
+        text = re.sub(r"(?s) *for target in \S+ \{\s*busy_crash.*?\}\n", "", text)
+        text = text.replace("new_container", "graceful_restart")
         Path(f"plans/p{index}.plan").write_text(text.replace('scenario "', f'scenario "{traits}: '))
     assert main(["lint"]) == 0
 
@@ -115,9 +117,12 @@ def test_a_field_that_the_write_sets_is_not_called_work() -> None:
     summary = summary_of(plan)
 
     assert "`status`" not in summary
-    assert "each POST /notes is listed once: GET /notes" in summary
-    assert "stays deleted after DELETE /notes/{id}: GET /notes/{id}, GET /notes" in summary
-    assert 'scenario "6 of 6 known operations' in plan.text('use "compose.yaml"')
+    assert "leaves a row in GET /notes, once" in summary
+    assert "removes it from GET /notes/{id}" in summary
+
+
+def test_a_list_that_never_shows_a_record_is_a_gap() -> None:
+    assert "a record of POST /notes in GET /notes" in plan_for("unlisted").gaps[0]
 
 
 def test_a_description_that_no_port_serves_is_named() -> None:
@@ -128,7 +133,7 @@ def test_a_description_that_no_port_serves_is_named() -> None:
 
 def test_a_hunt_keeps_the_checks_but_not_the_load_of_each_fault() -> None:
     facts = plan_for("").facts
-    facts.links, facts.entries[0].operations[0].reaches = [("api", "db")], frozenset({"api", "db"})
+    facts.links, facts.writes[0].reaches = [("api", "db")], frozenset({"api", "db"})
     Path("compose.yaml").write_text("services: {api: {image: x, depends_on: [db]}, db: {image: y}}")
     Path("planc.yaml").touch()
     plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
@@ -138,5 +143,5 @@ def test_a_hunt_keeps_the_checks_but_not_the_load_of_each_fault() -> None:
     [base] = load_base_scenarios(Project.find(), ["stack.plan"], "docker")
 
     assert [each.text for each in base.notes if not each.is_checked] == []
-    assert sum(isinstance(each, Load) for each in base.steps) == 2
+    assert sum(isinstance(each, Load) for each in base.steps) == 1
     assert not has_upgrade(tuple(base.step_nodes()))

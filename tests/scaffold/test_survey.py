@@ -1,17 +1,13 @@
-"""The survey finds the operations of servers on loopback, and keeps only those that a plan can
-rely on.
-"""
+"""Without a recording, the survey records the operations of servers on loopback by itself."""
 
 from __future__ import annotations
 
 import json
-import re
 import socket
-import textwrap
 import threading
 import uuid
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import Any
@@ -21,18 +17,19 @@ import uvicorn
 from fastapi import Cookie, FastAPI, Form, Header, HTTPException, Response
 from fastapi.responses import HTMLResponse, JSONResponse, RedirectResponse
 from pydantic import BaseModel, Field
+from tests.scaffold.guessed_plans import LOOPBACK, Clock, guessed, http_to, learned, summary_of
 
 from planc.cli.main import main
-from planc.scaffold.plan_summary import summary_lines
+from planc.scaffold.learning import learner, read_back_lists, write_trials
+from planc.scaffold.learning.replay import Send
+from planc.scaffold.recording.exchanges import Door
 from planc.scaffold.request_templates import KEY, NUMBER, Request
-from planc.scaffold.stack_facts import Completion, Entry, Operation, StackFacts
 from planc.scaffold.stack_plan import StackPlan
-from planc.scaffold.survey import background_work, operation_trials, stack_survey
+from planc.scaffold.survey import operation_trials
 from planc.scaffold.survey.body_repairs import repaired
+from planc.scaffold.survey.example_bodies import examples_in
 from planc.scaffold.survey.http_sender import Response as Answer
-from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode
 from planc.scaffold.survey.source_hints import SourceHints, add_hints
-from planc_vocabulary.compose.loader import load_stack
 
 Serve = Callable[[Any], int]
 
@@ -40,10 +37,12 @@ Serve = Callable[[Any], int]
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(operation_trials, "_VISIBLE_WITHIN", 0)
-    monkeypatch.setattr(operation_trials, "_BURST", 30)
-    monkeypatch.setattr(background_work, "_STABLE_SECONDS", 0)
-    monkeypatch.setattr(stack_survey, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(operation_trials, "VISIBLE_WITHIN", 0)
+    monkeypatch.setattr(learner, "_BURST", 30)
+    monkeypatch.setattr(read_back_lists, "MIN_LISTED", 30)
+    monkeypatch.setattr(write_trials, "_POLL_SECONDS", 1)
+    for module in (learner, write_trials):
+        monkeypatch.setattr(module, "time", Clock())
     Path("compose.yaml").write_text("services: {api: {image: x}}\n")
     Path("planc.yaml").write_text("backend: docker\n")
 
@@ -65,24 +64,23 @@ def serve() -> Iterator[Serve]:
         yield start
 
 
-def surveyed(port: int) -> tuple[Entry, str, str]:
-    """Return the entry point, and its plan and summary. The plan must compile and lint."""
-    nodes = [RunningNode("api", ("127.0.0.1",), None)]
-    networks = NodeNetworks(nodes)
-    networks.ports = lambda service: [port]  # type: ignore[method-assign]
-    order = stack_survey.SurveyOrder(
-        Path.cwd(), ["api"], [Entry("api", port)], ["api"], [Path.cwd()], {}, {}, may_write=True
-    )
-    facts = stack_survey.StackSurvey(order, nodes, networks).facts()
-    plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
+def surveyed(port: int, fresh: Send | None = None) -> tuple[StackPlan, str, str]:
+    """Return the plan, its text and its summary. It must compile and lint."""
+    plan = learned(guessed(port), fresh or http_to(port))
     Path("plans").mkdir()
     Path("plans/stack.plan").write_text(text := plan.text('use "compose.yaml"'))
     assert main(["check"]) == main(["lint"]) == 0
-    return facts.entries[0], " ".join(text.split()), "\n".join(summary_lines(plan))
+    return plan, " ".join(text.split()), summary_of(plan)
 
 
-def read_backs(entry: Entry) -> dict[str, str]:
-    return {e.request.label: e.read_back.path for e in entry.operations if e.read_back}
+def read_backs(plan: StackPlan) -> dict[str, str]:
+    """Return the read that shows whether each write has survived."""
+    found = {}
+    for write in plan.facts.writes:
+        read = write.reads[0] if write.reads else write.listing
+        assert read is not None
+        found[write.step.label] = read.step.route
+    return found
 
 
 class Note(BaseModel):
@@ -118,20 +116,18 @@ def test_a_served_description_gives_writes_that_are_read_back(serve: Serve) -> N
 
     app.post("/shutdown")(lambda: notes.clear())
 
-    entry, plan, summary = surveyed(serve(app))
+    plan, text, summary = surveyed(serve(app))
 
-    assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
-    assert 'json { title: "example{n}", language: "aa" } returns json.id' in plan
-    assert "wait until call api_client.add_note_and_find(unique_number()) on api" in plan
-    assert "appears at least once in call api_client.find_add_note(result, n)" in plan
-    assert "/sales" not in plan
-    assert "/shutdown" not in plan
+    assert read_backs(plan) == {"POST /notes": "/notes/{id}"}
+    assert 'json { title: "apricot{n}", language: "aa" } returns json.id' in text
+    assert "add_note" in text
+    assert "/sales" not in text
+    assert "/shutdown" not in text
     assert "1 of 5 operations on api need a login: GET /account" in summary
-    assert "wait until call api_client.get_account() on api within patience" in summary
-    assert "got 409: POST /sales" in summary
+    assert "POST /sales: it sends no text" in summary
 
 
-@pytest.mark.parametrize(("parameter", "path"), [("limit", "/items?limit=1000"), ("", None)])
+@pytest.mark.parametrize(("parameter", "path"), [("limit", "/items"), ("", None)])
 def test_a_list_with_pages_is_not_used_to_read_back(
     parameter: str, path: str | None, serve: Serve
 ) -> None:
@@ -146,10 +142,11 @@ def test_a_list_with_pages_is_not_used_to_read_back(
         items.append({"label": item.get("label")})
 
     Path("server.js").write_text("app.post('/items', (req) => save(req.body.label))\n")
-    entry, plan, _ = surveyed(serve(app))
+    plan, text, _ = surveyed(serve(app))
 
-    assert read_backs(entry).get("POST /items") == path
-    assert 'POST "/items" json { label: "example{n}" }' in plan
+    assert read_backs(plan).get("POST /items") == path
+    assert ('GET "/items?limit=1000"' in text) is bool(path)
+    assert bool(plan.gaps) is not bool(path)
 
 
 def test_a_list_that_has_rows_must_keep_some(serve: Serve) -> None:
@@ -160,10 +157,11 @@ def test_a_list_that_has_rows_must_keep_some(serve: Serve) -> None:
     def all_drafts() -> Any:
         return []
 
-    _, plan, _ = surveyed(serve(app))
+    _, text, _ = surveyed(serve(app))
 
-    assert "posts() on api has code < 300 and count(json) > 0 within" in plan
-    assert "drafts() on api has code < 300 within" in plan
+    assert "posts() on api has count(json) > 0" in text
+    assert "drafts() on api has" not in text
+    assert "drafts() on api" in text
 
 
 def test_an_echo_of_the_key_is_no_read_back(serve: Serve) -> None:
@@ -179,32 +177,38 @@ def test_an_echo_of_the_key_is_no_read_back(serve: Serve) -> None:
     app.openapi()["paths"]["/counts/{key}"]["put"]["requestBody"]["content"]["application/json"][
         "example"
     ] = {"count": 1}
-    entry, plan, summary = surveyed(serve(app))
+    plan, _, summary = surveyed(serve(app))
 
-    assert 'PUT "/counts/key{n}" json { count: int(n) }' in plan
-    assert "put_count(unique_number()) on api has code < 300" in plan
-    assert not read_backs(entry)
-    assert "whether these writes survive" in summary
+    assert not read_backs(plan)
+    assert "PUT /counts/{id}: no table and no recorded read shows its effect" in summary
 
 
 def test_a_form_that_redirects_is_read_back(serve: Serve) -> None:
     app, lines = FastAPI(openapi_url=None), list[str]()
 
     @app.post("/sign")
-    def sign(line: str = Form()) -> Any:
+    def sign(line: str = Form(), csrf: str = Form(), visitor: str = Cookie()) -> Any:
+        if csrf != visitor[::-1]:
+            raise HTTPException(403)
         lines.append(line)
         return RedirectResponse("/", 302)
 
-    @app.get("/{anything:path}", response_class=HTMLResponse)
-    def page(anything: str) -> str:
-        return f'<form method="post" action="/sign"><input name="line"></form>{lines}'
+    @app.get("/{anything:path}")
+    def page(anything: str, visitor: str = Cookie("")) -> Any:
+        visitor = visitor or uuid.uuid4().hex
+        fields = f'<input type="hidden" name="csrf" value="{visitor[::-1]}"><input name="line">'
+        response = HTMLResponse(f'<form method="post" action="/sign">{fields}</form>{lines}')
+        response.set_cookie("visitor", visitor)
+        return response
 
-    entry, plan, _ = surveyed(serve(app))
+    plan, text, _ = surveyed(serve(app))
 
-    assert entry.exercised == {"POST /sign", "GET /"}
-    assert read_backs(entry) == {"POST /sign": "/"}
-    assert "until found == n" in plan
-    assert "ok on 301, 302" in plan
+    assert read_backs(plan) == {"POST /sign": "/"}
+    assert "ok on 302" in text
+    assert not plan.draft.variables
+
+
+TOKEN = "4f9c2a7be1d05836"
 
 
 class Memo(BaseModel):
@@ -221,7 +225,7 @@ def members_only(*, is_described: bool, scheme: str, signs_up: bool = True) -> F
         password: str
 
     def check(authorization: str, session: str) -> None:
-        if (authorization if scheme else session) != f"{scheme}abc":
+        if (authorization if scheme else session) != scheme + TOKEN:
             raise HTTPException(401)
 
     def register(account: dict[str, str]) -> None:
@@ -232,8 +236,8 @@ def members_only(*, is_described: bool, scheme: str, signs_up: bool = True) -> F
     def log_in(response: Response, username: str = Form(), password: str = Form()) -> Any:
         if passwords.get(username) != password:
             raise HTTPException(401)
-        response.set_cookie("session", "abc")
-        return {"access_token": "abc"} if scheme else {}
+        response.set_cookie("session", "guest" if scheme else TOKEN)
+        return {"access_token": TOKEN} if scheme else {}
 
     @app.post("/notes")
     def add(note: Memo, authorization: str = Header(""), session: str = Cookie("")) -> Any:
@@ -252,18 +256,18 @@ def members_only(*, is_described: bool, scheme: str, signs_up: bool = True) -> F
     return app
 
 
-@pytest.mark.parametrize(
-    ("scheme", "setting"),
-    [("Bearer ", "timeout"), ("Token ", 'header Authorization "Token {token}"'), ("", "cookies")],
-)
-def test_a_new_account_unlocks_the_operations(scheme: str, setting: str, serve: Serve) -> None:
-    entry, plan, summary = surveyed(serve(members_only(is_described=True, scheme=scheme)))
+@pytest.mark.parametrize("scheme", ["Bearer ", "Token ", ""])
+def test_a_new_account_unlocks_the_operations(scheme: str, serve: Serve) -> None:
+    first, second = (serve(members_only(is_described=True, scheme=scheme)) for _ in range(2))
 
-    assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
-    assert f"auth call api_account.log_in() {setting}" in plan
-    assert "username=planctester%40example.com" in plan
-    assert plan.count("wait until call api_account.sign_up()") == plan.count('scenario "')
-    assert "wait until call api_account.log_in() on api has code < 400" in plan
+    plan, text, summary = surveyed(first, http_to(second))
+
+    assert read_backs(plan) == {"POST /notes": "/notes/{id}"}
+    assert "auth once call account.log_in()" in text
+    assert (f'"{scheme}{{token}}"' if scheme else "cookies") in text
+    assert "wait until call account.sign_up()" in text
+    assert TOKEN not in text
+    assert not plan.draft.variables
     assert "POST /users/me/password (it may change the account)" in summary
     assert "need a login" not in summary
 
@@ -275,26 +279,18 @@ def test_a_login_is_found_in_source_code(serve: Serve) -> None:
     )
     app = members_only(is_described=False, scheme="Bearer ")
 
-    entry, _, summary = surveyed(serve(app))
+    plan, _, summary = surveyed(serve(app))
 
-    assert "a new account and its login: POST /auth/register, POST /auth/login" in summary
-    assert read_backs(entry) == {"POST /notes": f"/notes/{KEY}"}
+    assert "once in each scenario: POST /auth/register, POST /auth/login" in summary
+    assert read_backs(plan) == {"POST /notes": "/notes/{id}"}
 
 
-def test_without_a_sign_up_the_printed_lines_log_in(serve: Serve) -> None:
+def test_without_a_sign_up_the_summary_says_how_to_record(serve: Serve) -> None:
     app = members_only(is_described=True, scheme="Bearer ", signs_up=False)
-    summary = surveyed(serve(app))[2] + "\n"
+    summary = surveyed(serve(app))[2]
 
-    assert "operations on api need a login: GET /notes/{id}, POST /notes" in summary
-    assert 'body "username=USER&password=PASSWORD"' in summary
-    assert "returns json.access_token" in summary
-    added = re.findall(r"(?m)(?:^ {6}.*\n)+", summary)
-    account, settings, check = (textwrap.dedent(each) for each in added)
-    text = (path := Path("plans/stack.plan")).read_text()
-    text = text.replace("  header Host", f"{settings}  header Host")
-    path.write_text(text.replace("fault recovery {\n", f"{account}fault recovery {{\n{check}"))
-    assert "auth call api_account.log_in()" in settings
-    assert main(["check"]) == 0
+    assert "operations on api need a login: GET /notes/{id}, POST /notes" in summary, summary
+    assert "planc init --har FILE" in summary
 
 
 @pytest.mark.parametrize(
@@ -309,9 +305,8 @@ def test_without_a_sign_up_the_printed_lines_log_in(serve: Serve) -> None:
     ],
 )
 def test_the_work_of_a_write_must_get_done(
-    before: Any, after: Any, condition: str, serve: Serve, monkeypatch: pytest.MonkeyPatch
+    before: Any, after: Any, condition: str, serve: Serve
 ) -> None:
-    monkeypatch.setattr(operation_trials, "_INLINE_WORK_WITHIN", 10 if condition else 0.2)
     app, jobs = FastAPI(), list[Note]()
 
     @app.post("/jobs")
@@ -323,16 +318,13 @@ def test_the_work_of_a_write_must_get_done(
     def get_job(key: int) -> Any:
         return {"title": jobs[key].title, **after} if key < len(jobs) else Response(status_code=404)
 
-    _, plan, _ = surveyed(serve(app))
+    _, text, _ = surveyed(serve(app))
 
-    signs = " and ".join(filter(None, ['text contains "example{n}"', condition]))
-    assert f"returns if {signs} then n" in plan
+    signs = " and ".join(filter(None, ['code != 404 and text contains "{n}"', condition]))
+    assert f"returns if {signs} then n" in text
 
 
-def test_work_that_ends_in_several_ways_is_not_required(
-    serve: Serve, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(background_work, "_SAMPLE_SECONDS", 0.2)
+def test_work_that_ends_in_several_ways_is_not_required(serve: Serve) -> None:
     app, jobs = FastAPI(), list[Note]()
 
     @app.post("/payments")
@@ -344,10 +336,10 @@ def test_work_that_ends_in_several_ways_is_not_required(
     def get_payment(key: int) -> Any:
         return {"notes": jobs[key : key + 1], "status": ("paid", "declined")[key % 2]}
 
-    entry, plan, _ = surveyed(serve(app))
+    plan, text, _ = surveyed(serve(app))
 
-    assert read_backs(entry)
-    assert "json.status" not in plan
+    assert read_backs(plan)
+    assert "json.status" not in text
 
 
 def test_a_body_is_corrected_and_has_no_invented_field(serve: Serve) -> None:
@@ -363,9 +355,9 @@ def test_a_body_is_corrected_and_has_no_invented_field(serve: Serve) -> None:
     app.get("/books/{key:int}")(lambda key: books[int(key)] if int(key) < len(books) else {})
     Path("server.js").write_text("app.post('/books', (req) => f(req.body.title, req.body.hint))\n")
 
-    _, plan, _ = surveyed(serve(app))
+    _, text, _ = surveyed(serve(app))
 
-    assert 'POST "/books" json { title: "example{n}", pages: 1 }' in plan
+    assert 'POST "/books" json { title: "apricot{n}", pages: 1 }' in text
 
 
 @pytest.mark.parametrize(
@@ -400,7 +392,7 @@ def test_the_fields_of_a_path_come_from_the_type_of_its_name() -> None:
     assert not any("err" in each for each in hints.field_sets)
 
 
-def test_a_server_that_only_fails_gets_a_load_but_no_check() -> None:
+def test_a_server_that_only_fails_cannot_pass() -> None:
     class Broken(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             self.send_error(500)
@@ -408,12 +400,12 @@ def test_a_server_that_only_fails_gets_a_load_but_no_check() -> None:
     with HTTPServer(("127.0.0.1", 0), Broken) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         try:
-            _, plan, summary = surveyed(server.server_port)
+            _, text, summary = surveyed(server.server_port)
         finally:
             server.shutdown()
 
-    assert "mix get_root 100%" in plan
-    assert "call api_client" not in plan
+    assert "expect reached" in text
+    assert "call api_client" not in text
     assert "a run is inconclusive" in summary
 
 
@@ -421,12 +413,15 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     pytest.importorskip("grpclib")
     from tests.scaffold.notes_server import serving
 
-    with serving("127.0.0.1", 0) as port:
-        entry, plan, _ = surveyed(port)
+    from planc.scaffold.survey.grpc_methods import GrpcSender
 
-    assert read_backs(entry) == {"GRPC notes.Notes.CreateNote": "notes.Notes.GetNote"}
-    assert 'grpc notes.Notes.GetNote { id: "{id}" }' in plan
-    assert "returns message.id" in plan
+    with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
+        sender = GrpcSender(LOOPBACK, Door("api", second), float("inf"))
+        with closing(sender):
+            plan, text, _ = surveyed(first, lambda _, request: sender.exchange(request))
+
+    assert read_backs(plan) == {"GRPC notes.Notes.CreateNote": "notes.Notes.GetNote"}
+    assert "returns message.id" in text
 
 
 @pytest.mark.parametrize(
@@ -471,32 +466,89 @@ def test_a_body_that_cannot_be_guessed_comes_from_an_example(serve, file):
     Path("app.js").write_text("app.post('/api/workouts', add)")
     Path(file).write_text(EXAMPLES[file], encoding="utf-8")
 
-    entry, _, _ = surveyed(serve(app))
+    plan, _, _ = surveyed(serve(app))
 
-    assert read_backs(entry) == {"POST /api/workouts": "/api/workouts"}
-
-
-def test_a_queued_record_may_wait_for_the_jobs_ahead_of_it():
-    states = iter(["queued"] * 8)
-
-    def create():
-        return {"status": "queued"}, lambda: {"status": next(states, "done")}
-
-    assert background_work.find_completion(create, [{}], patience=0, backlog=60).value == "done"
+    assert read_backs(plan) == {"POST /api/workouts": "/api/workouts"}
 
 
-@pytest.mark.parametrize(("seconds", "is_crashed"), [(2.0, True), (0.01, False)])
-def test_a_worker_is_crashed_during_a_job_that_is_long_enough(seconds, is_crashed):
-    Path("compose.yaml").write_text("services: {api: {image: x}, worker: {image: x}}\n")
-    write = Operation(Request("add", "POST", "/jobs", json=[{"name": NUMBER}]), key_place=("id",))
-    write.read_back = Request("get", "GET", f"/jobs/{KEY}")
-    write.completion = Completion(("status",), "done", seconds, True)
-    facts = StackFacts(entries=[Entry("api", 80, operations=[write])], links=[("worker", "api")])
-    facts.lasting = {"api"}
-    plan = StackPlan(load_stack(".", ["compose.yaml"]), facts)
-    Path("plans").mkdir()
-    Path("plans/stack.plan").write_text(text := plan.text('use "compose.yaml"'))
+@pytest.mark.parametrize(
+    ("text", "path", "body"),
+    [
+        ('POST {{url}}/roles/:id/grants\n\n{"a": 1}', "/roles/{id}/grants", {"a": 1}),
+        ('POST {{url}}/roles/{{role}}/grants\n\n{"a": 1}', "/roles/{id}/grants", {"a": 1}),
+        ('PUT `/roles/{role_id}`\n```\n{"a": 1}', "/roles/{id}", {"a": 1}),
+        ("curl localhost:80/a\ncurl -d '{\"b\": 1}' \\\n  http://localhost/b", "/b", {"b": 1}),
+        ("curl -H 'Referer: http://x/a' --data='{\"b\": 1}' $URL/b", "/b", {"b": 1}),
+        (r'curl "$URL/c/$ID/d" -d "{\"c\": $N}"', "/c/{id}/d", {"c": 1}),
+        ('POST /e\n{"id": {{id}}, // why\n"u": "http://x",}', "/e", {"id": 1, "u": "http://x"}),
+    ],
+)
+def test_an_example_belongs_to_its_whole_path(text: str, path: str, body: Any) -> None:
+    assert examples_in(text) == [(path.replace("{id}", KEY), body)]
 
-    assert main(["check"]) == main(["lint"]) == 0
-    assert ("crash target" in text) is (", api_late_writes for" in text) is is_crashed
-    assert ("the short jobs of worker" in "".join(summary_lines(plan))) is not is_crashed
+
+class Shelf(BaseModel):
+    label: str
+    room: str
+
+
+class Book(BaseModel):
+    title: str
+    author_id: int
+
+
+def library() -> FastAPI:
+    """Return an API whose records have their ids in different places, and refer to each other."""
+    app, rows = FastAPI(), dict[Any, Any]()
+
+    def found(*key: object) -> Any:
+        if key not in rows:
+            raise HTTPException(404)
+        return rows[key]
+
+    def added(kind: object, row: Any) -> int:
+        rows[kind, key := 1 + sum(each[0] == kind for each in rows)] = row
+        return key
+
+    @app.post("/books", status_code=201)
+    def add_book(book: Book, response: Response) -> None:
+        found("author", book.author_id)
+        response.headers["Location"] = f"/books/{added('book', book)}"
+
+    @app.get("/books/{key}")
+    def get_book(key: int) -> Any:
+        return found("book", key)
+
+    @app.post("/authors")
+    def add_author(author: Memo) -> Any:
+        return {"id": added("author", author)}
+
+    @app.post("/books/{book}/reviews")
+    def add_review(book: int, review: Memo) -> Any:
+        return found("book", book) and {"id": added(book, review)}
+
+    @app.get("/books/{book}/reviews/{key}")
+    def get_review(book: int, key: int) -> Any:
+        return found(book, key)
+
+    @app.post("/shelves")
+    def add_shelf(shelf: Shelf) -> None:
+        rows["shelf", shelf.label] = shelf
+
+    @app.get("/shelves/{label}")
+    def get_shelf(label: str) -> Any:
+        return found("shelf", label)
+
+    return app
+
+
+def test_records_are_read_back_wherever_their_ids_are(serve: Serve) -> None:
+    plan, text, summary = surveyed(serve(library()), http_to(serve(library())))
+
+    assert read_backs(plan) == {
+        "POST /books": "/books/{id}",
+        "POST /books/{id}/reviews": "/books/{id}/reviews/{id}",
+        "POST /shelves": "/shelves/{id}",
+    }, summary
+    assert "author_id: author_id" in text
+    assert "/shelves/example" not in text

@@ -15,8 +15,8 @@ from planc.scaffold.api_discovery import (
 )
 from planc.scaffold.openapi_requests import operation_name, with_varied_bodies
 from planc.scaffold.recording.exchanges import Door
-from planc.scaffold.request_templates import Request
-from planc.scaffold.stack_facts import HEALTH, AssumedApi, StackFacts, long_running
+from planc.scaffold.request_templates import HEALTH, Request
+from planc.scaffold.stack_facts import AssumedApi, StackFacts, long_running
 from planc.scaffold.survey.entries import MAX_ENTRIES, MAX_READS, MAX_WRITES
 from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 from planc_vocabulary.compose.service_links import service_links

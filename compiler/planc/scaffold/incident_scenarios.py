@@ -44,6 +44,8 @@ class Exercise:
     """The services that receive packets during a write."""
     reached: frozenset[str]
     """Those that receive packets during any request."""
+    first: Sequence[str] = ()
+    """The conditions that are checked one by one after the set-up."""
 
 
 class IncidentScenarios:
@@ -148,7 +150,7 @@ class IncidentScenarios:
     def lines(self) -> Iterator[str]:
         exercise = self._exercise
         yield from self._patience_lines()
-        if exercise.set_up[1:]:
+        if self._set_up_steps()[1:]:
             yield from (f"fault {self._set_up} {{", *self._set_up_steps(), "}", "")
         yield "# What works before an incident must work after it. `ready` runs the healthcheck."
         yield from (f"fault {self._recovery} {{", *self._probes())
@@ -186,7 +188,8 @@ class IncidentScenarios:
         yield from (f"let {self._patience} = {self._patience_seconds()}s", "")
 
     def _set_up_steps(self) -> list[str]:
-        return [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
+        steps = [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
+        return steps + [f"eventually within {self._patience} {e}" for e in self._exercise.first]
 
     def _probes(self) -> list[str]:
         # With one `ready` for a list, a failure would not show which service it concerns.
@@ -244,7 +247,7 @@ class IncidentScenarios:
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
         yield from table
-        yield from [f"{self._set_up}()"] if self._exercise.set_up[1:] else self._set_up_steps()
+        yield from [f"{self._set_up}()"] if self._set_up_steps()[1:] else self._set_up_steps()
         yield f"{self._recovery}()"
         yield from self._under_load(loops)
         yield from [f"{self._checks}()"] if self._has_checks else ()

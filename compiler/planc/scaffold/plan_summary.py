@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
 from planc.scaffold.plan_syntax import printable
+from planc.scaffold.printing.draft import Moment
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.survey.entries import NEEDS_LOGIN, Entry
 from planc_vocabulary.compose.stack import plan_name
@@ -38,14 +39,12 @@ def _checked(plan: StackPlan) -> Iterator[str]:
         claims = [
             each.claim
             for each in plan.checks
-            if each.write is write and not (each.is_wait and write.footprint.marks)
+            if each.write is write and not (each.moment is Moment.WAIT and write.footprint.marks)
         ]
         earlier = plan.facts.writes[: plan.facts.writes.index(write)]
         is_twin = any(
             e.step.label == write.step.label and e.step.index in write.step.needs for e in earlier
         )
-        if write.listing and write.listing.shows_latest:
-            claims.append(f"is in {write.listing.step.label} after each incident")
         yield from [f"{write.step.label}{', for an existing record' * is_twin}"] if claims else ()
         yield from (f"  {each}" for each in claims)
 

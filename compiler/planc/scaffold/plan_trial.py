@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from planc.scaffold.learning.lessons import Lesson
+from planc.scaffold.printing.draft import Moment
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.stack_session import StackSessions
@@ -21,7 +22,7 @@ def tried_plan(sessions: StackSessions, use: str, stack: Stack, facts: StackFact
     """Remove from the facts what does not pass, and return their plan. Raises NotObserved."""
     for left in reversed(range(_ROUNDS)):
         plan = StackPlan(stack, facts)
-        if not plan.draft.probes:
+        if not (plan.draft.probes or plan.checks):
             break
         text = plan.trial_text(use)
         with _environment(plan.draft.variables):
@@ -53,14 +54,16 @@ def prune(plan: StackPlan, text: str, summary: ScenarioSummary) -> bool:
     probes = [
         (e, found) for line, found in failures for e in plan.draft.probes if line.endswith(e.text)
     ]
-    checks = [(e, found) for line, found in failures for e in plan.checks if line == e.text]
+    checks = [(e, found) for line, found in failures for e in plan.checks if line.endswith(e.text)]
     for probe, found in probes:
         if probe.lesson:
             _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {_measured(found)}")
+    # If a write itself fails, its probes fail too, and its final checks have no verdict.
+    final = [(e, found) for e, found in checks if e.moment in (Moment.WAIT, Moment.END)]
     for check, found in checks:
         if found.result is Result.FAILED:
             check.write.failed[check.claim] = _measured(found)
-        elif not any(e.write is check.write and f.result is Result.FAILED for e, f in checks):
+        elif not any(e.write is check.write and f.result is Result.FAILED for e, f in final):
             reason = f"its check had no verdict on a fresh system: {_measured(found)}"
             _leave_out(check.lesson, check.write.step.index, reason)
     return bool(probes or checks)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
@@ -11,11 +10,6 @@ from planc.scaffold.recording.exchanges import Door
 from planc.scaffold.request_templates import Request
 from planc.scaffold.survey.entries import Entry
 from planc_vocabulary.compose.stack import Stack
-
-HEALTH = re.compile(
-    r"(?i)(?<![a-z])(health(z|y|[_-]?check(er)?)?|live(z|ness)?|alive|readyz?|readiness|ping|up"
-    r"|heartbeat|version|metrics|status|info|docs|redoc)/?$|[/.](health|actuator)[/.]"
-)
 
 
 @dataclass

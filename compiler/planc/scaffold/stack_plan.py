@@ -9,7 +9,7 @@ from planc.scaffold.incident_scenarios import Exercise, IncidentScenarios
 from planc.scaffold.plan_syntax import literal, printable
 from planc.scaffold.printing.assumed_printer import add_assumed_api
 from planc.scaffold.printing.check_printer import Readers
-from planc.scaffold.printing.draft import Draft
+from planc.scaffold.printing.draft import Draft, Moment
 from planc.scaffold.printing.lesson_printer import add_lesson
 from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_names import StackNames
@@ -33,15 +33,19 @@ class StackPlan:
         exercise = Exercise(
             set_up=draft.set_up,
             workloads=[each.name for each in draft.workloads],
-            probes=[each.text for each in draft.probes],
-            waits=[each.text for each in self.checks if each.is_wait],
-            checks=[each.text for each in self.checks if not each.is_wait],
+            probes=[*self._texts(Moment.RECOVERY), *(each.text for each in draft.probes)],
+            waits=self._texts(Moment.WAIT),
+            checks=self._texts(Moment.END),
             gaps=[f"expect reached {literal(printable(each))}" for each in self.gaps],
             job_seconds=max((each.job_seconds for each in facts.lessons), default=0.0),
             writers=frozenset(name for each in facts.writes for name in each.reaches),
             reached=frozenset(facts.reached),
+            first=self._texts(Moment.START),
         )
         self.scenarios = IncidentScenarios(stack, facts, names, exercise)
+
+    def _texts(self, moment: Moment) -> list[str]:
+        return [each.text for each in self.checks if each.moment is moment]
 
     def text(self, use: str) -> str:
         """`use` is the plan's `use` statement, without an alias."""

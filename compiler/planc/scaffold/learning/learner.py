@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from planc.scaffold.learning.binding import script_of
 from planc.scaffold.learning.fitting import Fitter
 from planc.scaffold.learning.lessons import Lesson, ReadBack, Write
+from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.read_back_lists import find_listing, listing_of_change
 from planc.scaffold.learning.replay import Refusal, Replayer, Send, Visit
 from planc.scaffold.learning.steps import Step
@@ -79,6 +80,13 @@ class Learner:
         for step in sorted(plain.values(), key=lambda each: each.index)[:_MAX_READS]:
             if (services := self._reached_by(step)) is not None:
                 self.lesson.reads[step.index] = services
+                earlier = (
+                    e for e in self._script.steps[: step.index] if e.index not in self._script.once
+                )
+                pages = Page(step.answer), self._replayer.read(self._replayer.session, step)
+                has_rows = all(isinstance(each.json, list) and each.json for each in pages)
+                if has_rows and all(each.is_read for each in earlier):
+                    self.lesson.filled.add(step.index)
 
     def _reached_by(self, step: Step) -> frozenset[str] | None:
         """Return the services that a step reaches twice, or None if it fails."""
@@ -111,21 +119,21 @@ class Learner:
         left_out = [*self._fitter.left_out, *trials.left_out]
         writes = {write.step.index: write for write, _ in results}
         shown = [e for write, visits in results for e in self._showing(write, visits[0])]
-        refusals = self._fill(results)
+        refusals, numbers = self._fill(results)
         for write, visits in results:
             # A page that names one record may list the others too, up to a limit.
             crowded = set(shown) - {*self._showing(write, visits[0])}
             write.reads = [each for each in write.reads if (write, each) not in crowded]
         for write, visits in results:
             step, subject = write.step, self._script.subject(write.step)
-            whole = writes[subject].listing if subject in writes else None
-            if whole and whole.is_whole and subject is not None and not write.is_checked:
-                own = [each.numbers[step.index] for each in visits if step.has_number]
-                subjects = [each.numbers[subject] for each in visits]
-                write.listing = listing_of_change(self._replayer, whole, step, own, subjects)
+            visit, refusal = self._replay(step)
+            if subject in writes and (created := writes[subject].listing) and not refusal:
+                later = numbers.get(created.number_of, [])
+                sent = [*visits, visit]
+                write.listing = listing_of_change(self._replayer, created, step, sent, later)
             write.reaches = self._reaches[step.index] or frozenset()
             # A quota may be used up by now, or a new record no longer on the first page.
-            if refusal := refusals.get(step.index) or self._replay(step)[1]:
+            if refusal := refusals.get(step.index) or refusal:
                 left_out.append(
                     (step, f"{refusal} after many writes; raise the limit, if it has one")
                 )
@@ -137,7 +145,9 @@ class Learner:
         lesson.doubts += (
             f"the end of the work of {each.label}"
             for each in trials.pending
-            if each.answer.status == 202 or (self._has_worker and not has_update)
+            if each in trials.jobs
+            or each.answer.status == 202
+            or (self._has_worker and not has_update)
         )
         lesson.left_out = list(dict.fromkeys((step.label, reason) for step, reason in left_out))
         lesson.job_seconds = trials.job_seconds
@@ -159,11 +169,13 @@ class Learner:
             time.sleep(_RATE_WINDOW)
         return visit, refusal
 
-    def _fill(self, results: Sequence[tuple[Write, list[Visit]]]) -> dict[int, Refusal]:
-        """Send each creation many times, and find its list. Return the refusals that this met."""
+    def _fill(
+        self, results: Sequence[tuple[Write, list[Visit]]]
+    ) -> tuple[dict[int, Refusal], dict[int, list[int]]]:
+        """Send each creation many times, and find its list. Return its refusal and its numbers."""
         creations = [each for each in results if self._script.subject(each[0].step) is None]
         reads = [self._script.steps[each] for each in self.lesson.reads]
-        refusals = {}
+        refusals, bursts = {}, {}
         for write, visits in creations:
             step, needs_list = write.step, bool(reads) and not write.footprint.marks
             seconds = (_LISTED_SECONDS if needs_list else _BURST_SECONDS) / len(creations)
@@ -175,5 +187,10 @@ class Learner:
                     refusals[step.index] = refusal
                     break
                 numbers += [visit.numbers[step.index]] if step.index in visit.numbers else []
+            bursts[step.index] = numbers[len(visits) :]
+            # A cached list that only a change refreshes must not pass for a full page.
+            for change, _ in results:
+                if self._script.subject(change.step) == step.index:
+                    self._replay(change.step)
             write.listing = find_listing(self._replayer, step, reads, numbers, widens=needs_list)
-        return refusals
+        return refusals, bursts

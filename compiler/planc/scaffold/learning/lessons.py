@@ -35,6 +35,14 @@ class ReadBack:
 
 
 @dataclass(frozen=True)
+class Pages:
+    """The field of a query that selects a page, and its values for the first pages."""
+
+    name: str
+    values: range
+
+
+@dataclass(frozen=True)
 class Listing:
     """A read without a key that lists the records of a write."""
 
@@ -50,6 +58,13 @@ class Listing:
     shows_latest: bool = False
     """Whether it shows a new record without `query`, however many there are."""
     is_removed: bool = False
+    has_room: bool = False
+    """Whether it does so at least on a fresh system."""
+    pages: Pages | None = None
+
+    @property
+    def is_probed(self) -> bool:
+        return self.shows_latest or self.has_room
 
 
 @dataclass(frozen=True)
@@ -94,6 +109,8 @@ class Lesson:
     """Those whose effect can be checked."""
     reads: dict[int, frozenset[str]] = field(default_factory=dict)
     """The reads that need no write, each with the services that it reaches."""
+    filled: set[int] = field(default_factory=set)
+    """Those that list something before any write. Some servers answer an error with `[]`."""
     left_out: list[tuple[str, str]] = field(default_factory=list)
     """The label of each other write, with the reason."""
     doubts: list[str] = field(default_factory=list)

@@ -16,6 +16,7 @@ from planc.scaffold.learning.nouns import path_noun
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.replay import Replayer, Visit
 from planc.scaffold.learning.steps import Given, Script, Step, Unique
+from planc.scaffold.recording.exchanges import Answer
 from planc.scaffold.request_templates import DISRUPTIVE, Place, leaves
 
 _MAX_READS = 4
@@ -81,18 +82,20 @@ class ReadTrial:
 
         own = shown(after, write.index if write.has_number else None)
         was_shown = bool(self.before) and all(shown(self.before, subject, 1))
-        is_own = all(own) or (subject is not None and any(own)) or (was_shown and self._replaces())
-        if is_own and not self._echoes(visits[0]):
+        is_stale = was_shown and all(shown(after, subject)) and self._replaces()
+        is_own = all(own) or (subject is not None and any(own)) or is_stale
+        number, unwritten = self._unwritten(visits[0])
+        # A search page shows any text that it is asked for.
+        if is_own and not _shows(unwritten, number):
             late = self._late_states(visits, after)
-            was_missing = not all(shown(self.early, write.index, 1))
-            yield ReadBack(
-                read, write.index, late, is_late=bool(late) or (all(own) and was_missing)
-            )
+            is_late = bool(late) or (all(own) and not all(shown(self.early, write.index, 1)))
+            status = _absent_status(unwritten)
+            yield ReadBack(read, write.index, late, absent_status=status, is_late=is_late)
         elif was_shown:
             gone = [p for p, is_in in zip(after, shown(after, subject), strict=True) if not is_in]
             states = self._changed_states(after)
             if gone and gone[0].status not in _NO_VERDICT:
-                status = 404 if gone[0].is_ok else gone[0].status
+                status = _absent_status(gone[0])
                 yield ReadBack(read, subject, is_removed=True, absent_status=status)
             elif states:
                 yield ReadBack(read, subject, states[:1])
@@ -122,13 +125,13 @@ class ReadTrial:
         fields = {place[-1] for place, _ in leaves(self.before[0].json) if place}
         return self.write.route == self.read.route and bool(names & fields)
 
-    def _echoes(self, visit: Visit) -> bool:
-        """Return whether the read shows a number that was never written, as a search page does."""
+    def _unwritten(self, visit: Visit) -> tuple[int, Page]:
+        """Read a key that was never written, if requests choose the keys."""
         if not any(isinstance(each.origin, Unique) for each in self.read.slots):
-            return False
-        unwritten = visit.copy()
-        unwritten.numbers[self.write.index] = number = self.replayer.number()
-        return _shows(self.replayer.read(unwritten, self.read), number)
+            return 0, Page(Answer(404))
+        unwritten, number = visit.copy(), self.replayer.number()
+        unwritten.numbers = dict.fromkeys(visit.numbers, number)
+        return number, self.replayer.read(unwritten, self.read)
 
     def _late_states(self, visits: Sequence[Visit], after: Sequence[Page]) -> tuple[State, ...]:
         """Return the state that a job leaves. A replay that lacks it has lost its job."""
@@ -137,16 +140,28 @@ class ReadTrial:
             for each in self.read.slots
         )
         answers = [each.pages[self.write.index] for each in visits] * is_same_record
-        for early in (each for each in (*self.early, *answers) if each.is_ok):
+        pairs = [*zip(self.early, after[1:], strict=False), *zip(answers, after, strict=False)]
+        for early, settled in pairs:
             first = _states(early)
-            done = [each for each in after if _changes([early], [each], known_only=True)]
-            for state in _changes([early], done, known_only=True) if done else ():
-                others = (_states(e).get(state.place) for e in after if e not in done)
+            for state in _changes([early], [settled], known_only=True):
+                was = first[state.place]
+                state = State(state.place, None) if was is None else state
                 is_number = type(state.value) is int and state.value != 1
                 is_open = _WAITING.fullmatch(str(state.value))
-                if not is_number and not is_open and all(e == first[state.place] for e in others):
+                ends = {_states(each).get(state.place) for each in after} - {was}
+                is_sole = state.value is None or ends == {state.value}
+                if is_sole and not (is_number or is_open or _is_provenance(state)):
                     return (state,)
         return ()
+
+
+def _is_provenance(state: State) -> bool:
+    """Return whether a field says where a response came from. Reads change that, and not jobs."""
+    return bool(re.search("(?i)cache|source|served", f"{state.place[-1]} {state.value}"))
+
+
+def _absent_status(page: Page) -> int:
+    return 404 if page.status < 400 or page.status in _NO_VERDICT else page.status
 
 
 def _shows(page: Page, number: int) -> bool:
@@ -171,7 +186,7 @@ def _states(page: Page) -> dict[Place, Any]:
 def _changes(
     before: Sequence[Page], after: Sequence[Page], *, known_only: bool = False
 ) -> tuple[State, ...]:
-    """Return the fields that have one value after and another before. Words and flags come first."""
+    """Return the fields that differ before and after. Words and flags come first."""
     olds, news = [_states(each) for each in before], [_states(each) for each in after]
     found = [
         State(place, None if value is _ANY else value)

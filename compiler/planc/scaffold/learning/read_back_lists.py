@@ -1,15 +1,16 @@
-"""Search for the list that shows the records of a write, after a burst has filled its first page."""
+"""Search for the list that shows the records of a write, once a burst has filled its first page."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc.scaffold.learning.lessons import Listing
+from planc.scaffold.learning.lessons import Listing, Pages
 from planc.scaffold.learning.nouns import path_noun
 from planc.scaffold.learning.offers import Page
-from planc.scaffold.learning.replay import Replayer
+from planc.scaffold.learning.replay import Replayer, Visit
 from planc.scaffold.learning.steps import Step
 from planc.scaffold.request_templates import NUMBER, Place, leaves
 
@@ -17,6 +18,9 @@ MIN_LISTED = 110
 """More rows than the usual page has."""
 _SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", "take")
 _ENDS, _MAX_LISTS = 5, 4
+_ROOM, _SHORT_PAGE = 8, 5
+"""The most records that the start of a scenario adds to a list, and the shortest usual page."""
+_MAX_PAGES, _PAGED_ROWS = 20, 300
 
 
 def find_listing(
@@ -27,34 +31,83 @@ def find_listing(
     ranked = sorted(reads, key=lambda each: (path_noun(each.path) != noun, len(each.path)))
     for read in (each for each in ranked[:_MAX_LISTS] if each.door == write.door):
         plain = replayer.read(replayer.session, read)
-        if not any(str(each) in plain.text for each in numbers):
+        # A list that is cached for ever has only the records from before its first read.
+        if not any(str(each) in plain.text for each in replayer.sent[write.index]):
             continue
         places = [plain.text.find(str(each)) for each in reversed(numbers[-_ENDS:])]
         is_newest_first = places[0] >= 0 and places == sorted(places) and len(places) == _ENDS
-        listing = Listing(read, write.index, shows_latest=is_newest_first)
-        for query in _larger_pages(read) if widens and len(numbers) >= MIN_LISTED else ():
-            if _spans(page := replayer.read(replayer.session, read, query), numbers):
-                # Another list, such as a log of events, may show a record several times.
-                column, row = _column(page, numbers) if path_noun(read.path) == noun else (None, "")
+        # Another list, such as a log of events, may show a record several times.
+        is_own = path_noun(read.path) == noun
+        column, row = _column(plain, replayer.sent[write.index]) if is_own else (None, "")
+        listing = Listing(read, write.index, "", column, row, shows_latest=is_newest_first)
+        listing = replace(listing, has_room=is_own and _has_room(plain, column, replayer.used))
+        queries = list(_larger_pages(read)) if widens else [""]
+        pages = {}
+        for query in queries:
+            pages[query] = replayer.read(replayer.session, read, query) if query else plain
+            if len(numbers) >= MIN_LISTED and _spans(pages[query], numbers):
                 shows_latest = is_newest_first or not query
-                return Listing(read, write.index, query, column, row, True, shows_latest)
-        if is_newest_first:
+                return replace(listing, query=query, is_whole=True, shows_latest=shows_latest)
+        if widens and column is not None:
+            query = max(pages, key=lambda each: len(_rows(pages[each], column)))
+            size = len(_rows(pages[query], column))
+            return replace(listing, query=query, pages=_pages(replayer, listing, query, size))
+        if listing.is_probed:
             return listing
     return None
 
 
 def listing_of_change(
-    replayer: Replayer, whole: Listing, write: Step, own: Sequence[int], subjects: Sequence[int]
+    replayer: Replayer, created: Listing, write: Step, visits: Sequence[Visit], later: Sequence[int]
 ) -> Listing | None:
-    """Return how the whole list of some records shows an update or a deletion of them."""
-    page = replayer.read(replayer.session, whole.step, whole.query)
-    whole = replace(whole, shows_latest=False)
-    if own and all(str(each) in page.text for each in own):
-        column, row = _column(page, own) if whole.column else (None, "")
-        return replace(whole, number_of=write.index, column=column, row=row)
-    if page.is_ok and not own and not any(str(each) in page.text for each in subjects):
-        return replace(whole, is_removed=True)
+    """Return how the list of some records shows an update or a deletion of them.
+
+    The list may be stale after a change, so this relies on the creations since: the last of
+    `visits` has just been sent without a read in between, and `later` are the numbers of the
+    records that were created after the others.
+    """
+    page = replayer.read(replayer.session, created.step, created.query)
+    if write.has_number:
+        own = [each.numbers[write.index] for each in visits]
+        if not any(str(each) in page.text for each in own):
+            return None
+        column, row = _column(page, own) if created.column else (None, "")
+        return replace(created, number_of=write.index, column=column, row=row)
+    # A record that is beyond the page is absent whatever the change does.
+    is_in_reach = created.shows_latest or any(str(each) in page.text for each in later)
+    if page.is_ok and is_in_reach:
+        subjects = (each.numbers[created.number_of] for each in visits)
+        if not any(str(each) in page.text for each in subjects):
+            return replace(created, is_removed=True)
     return None
+
+
+def _has_room(page: Page, column: Place | None, numbers: Sequence[int]) -> bool:
+    """Return whether the first page shows the first records of a fresh system."""
+    # Hardly any page is shorter, so such a list is probably stale, and its check must stay.
+    length = len(_rows(page, column)) if column is not None else _SHORT_PAGE
+    is_short = length < _ROOM and length != _SHORT_PAGE
+    return is_short or sum(str(each) in page.text for each in numbers) >= _ROOM
+
+
+def _pages(replayer: Replayer, listing: Listing, query: str, size: int) -> Pages | None:
+    """Return the way to read the further pages of a list, if they do not overlap."""
+    count, column = min(-(-_PAGED_ROWS // max(size, 1)), _MAX_PAGES), listing.column or ()
+    ways = (("page", 0, 1), ("page", 1, 1), ("offset", 0, size), ("skip", 0, size))
+    for name, start, step in ways if size and listing.step.method == "GET" else ():
+        values = range(start, start + count * step, step)
+        queries = (f"{query}&{name}={e}".lstrip("&") for e in (*values, values[-1] + 100 * step))
+        pages = [replayer.read(replayer.session, listing.step, each) for each in queries]
+        rows = [json.dumps(row) for each in pages for row in _rows(each, column)]
+        # Pages that overlap, for lack of a stable order, would look like duplicates.
+        if size < len(rows) == len(set(rows)) and all(e.is_ok or e.status == 404 for e in pages):
+            return Pages(name, values)
+    return None
+
+
+def _rows(page: Page, column: Place) -> list[object]:
+    fields = leaves(page.json) if page.is_ok else ()
+    return [value for at, value in fields if tuple(e for e in at if isinstance(e, str)) == column]
 
 
 def _larger_pages(read: Step) -> Iterator[str]:

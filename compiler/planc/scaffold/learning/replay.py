@@ -78,6 +78,8 @@ class Replayer:
         self.session = Visit()
         self.used: list[int] = []
         """The numbers of all requests so far."""
+        self.sent: dict[int, list[int]] = {}
+        """Those of each step."""
         self.values: dict[Origin, set[str]] = {}
         """What was sent for each origin."""
         # Without an order, a list that is sorted by its texts cannot pass for one by age.
@@ -110,6 +112,7 @@ class Replayer:
     def send(self, visit: Visit, step: Step, query: str = "") -> Page:
         if not step.is_read:
             visit.numbers[step.index] = self.number()
+            self.sent.setdefault(step.index, []).append(visit.numbers[step.index])
         target = "/" * (step.method != GRPC) + "/".join(
             each if isinstance(each, str) else quote(str(self._value(visit, each)), safe="/%")
             for each in step.path

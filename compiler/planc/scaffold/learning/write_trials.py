@@ -9,7 +9,7 @@ import itertools
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
 from planc.scaffold.learning.lessons import Acknowledgement, Write
@@ -50,6 +50,8 @@ class WriteTrials:
         self.left_out: list[tuple[Step, str]] = []
         self.pending: list[Step] = []
         """The writes whose records still say that they await work."""
+        self.jobs: list[Step] = []
+        """Those for which a read other than that of the record says so."""
         self.job_seconds = 0.0
 
     def _split(self, step: Step) -> tuple[list[int], list[int]]:
@@ -114,10 +116,15 @@ class WriteTrials:
             write = Write(step, _acknowledgement([each.pages[step.index] for each in trial.done]))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
             found = [each for read in trial.reads for each in read.results(trial.done)]
+            # An update may move its record to another key.
+            found.sort(key=lambda each: each.is_removed and step.has_number)
             write.reads = found[:1]
             write.reads += [e for e in found[1:] if e.is_late and not found[0].is_late][:1]
             late += len(trial.done) * write.is_late
             self.pending += [step] if not write.is_late and self._is_pending(trial) else []
+            own = [each.step for each in write.reads]
+            others = [each for each in trial.reads if own and each.read not in own]
+            self.jobs += [step] if self._is_pending(replace(trial, reads=others)) else []
             yield write, trial.done
         # The last change is seen up to two polls after it has happened.
         self.job_seconds = max(busy - 2 * _POLL_SECONDS, _POLL_SECONDS / 10) / late if late else 0.0

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from planc.scaffold.learning.lessons import Listing, ReadBack, Write
 from planc.scaffold.learning.steps import Given
 from planc.scaffold.plan_syntax import literal
-from planc.scaffold.printing.draft import Check, Client, Draft
+from planc.scaffold.printing.draft import Check, Client, Draft, Moment
 from planc.scaffold.printing.operation_names import noun_of, operation_name
 from planc.scaffold.printing.request_printer import json_field, numbered_text, text_of
 from planc.scaffold.printing.session_printer import SessionPrinter
@@ -16,7 +16,8 @@ from planc.scaffold.request_templates import NUMBER
 from planc.scaffold.stack_names import StackNames
 from planc.scaffold.stores.footprints import Mark, Query, Reader
 
-_BOUND, _BACKGROUND_BOUND = "5s", "10s"
+_BOUND, _BACKGROUND_BOUND = 5, 10
+_FOUND = "if {} then n else none"
 _REDELIVERY = "90s"
 """A time that outlasts the usual lease on the job of a worker that has crashed."""
 
@@ -54,7 +55,8 @@ class CheckPrinter:
         self._client = session.client(write.step.door)
         self._operation = f"{self._client.name}.{session.operation(write.step)}"
         is_deferred = has_worker or write.is_late or write.step.answer.status == 202
-        self._within = f"within {_BACKGROUND_BOUND if is_deferred else _BOUND}"
+        self.seconds = _BACKGROUND_BOUND if is_deferred else _BOUND
+        self._within = f"within {self.seconds}s"
 
     def checks(self) -> Iterator[Check]:
         marks = self._write.footprint.marks
@@ -70,11 +72,16 @@ class CheckPrinter:
                 yield self._agreement(read, twin)
             elif not marks or (read.is_late and read.states):
                 yield self._lookup(read)
-        if (listing := self._write.listing) and listing.is_whole and not marks:
-            yield from self._listing(listing)
+        is_creation = self._session.script.subject(self._step) is None
+        if (listing := self._write.listing) and not marks:
+            if listing.is_whole and (is_creation or not self._write.reads):
+                yield from self._listing(listing)
+            elif is_creation and listing.column is not None:
+                yield self._no_duplicate(listing)
 
     def _check(self, text: str, claim: str, *, is_wait: bool = False) -> Check:
-        return Check(f"expect {text}", self._session.lesson, self._write, claim, is_wait)
+        moment = Moment.WAIT if is_wait else Moment.END
+        return Check(f"expect {text}", self._session.lesson, self._write, claim, moment)
 
     def _number_of(self, mark: Mark) -> int:
         subject = self._session.script.subject(self._step)
@@ -106,15 +113,22 @@ class CheckPrinter:
         ]
         return min(marks, key=lambda each: each.is_late, default=None)
 
-    def _read(self, read: ReadBack, verb: str, returns: str) -> str:
-        """Declare a read of one record. `returns` has `{}` for the condition that it is shown."""
+    def has_twin(self, read: ReadBack) -> bool:
+        return self._twin(read) is not None
+
+    def read_name(self, read: ReadBack) -> str:
+        """Declare a read of one record. It returns a flag if it has a twin, or else the number."""
         session, step = self._session, read.step
+        verb, returns = ("shows", "{}") if self.has_twin(read) else ("find", _FOUND)
         signs = [f'{text_of(step)} contains "{{n}}"'] * (read.number_of is not None)
         for each in read.states:
             wanted = "!= none" if each.value is None else f"== {literal(each.value)}"
             signs.append(f"({json_field(step, each.place)} or none) {wanted}")
         if step.method != GRPC:
-            signs.insert(0, f"code != {read.absent_status}")
+            # Only a deletion may have shown how the read reports an absent record.
+            reads = [e for write in session.lesson.writes for e in write.reads if e.is_removed]
+            like = next((each for each in reads if each.step.label == step.label), read)
+            signs.insert(0, f"code != {like.absent_status}")
         names = [session.name(step, each) for each in session.parameters(step, is_check=True)]
         text = f"({', '.join([*names, 'n'])}) {session.action(step)} returns "
         text += returns.format(" and ".join(signs))
@@ -138,16 +152,14 @@ class CheckPrinter:
 
     def _agreement(self, read: ReadBack, mark: Mark) -> Check:
         arguments = self._arguments(read)
-        shown = self._client.call(self._read(read, "shows", "{}"), ", ".join(arguments))
+        shown = self._client.call(self.read_name(read), ", ".join(arguments))
         stored = self._readers.call(mark.has_row, arguments[-1])
         text = f"{shown} agrees with {stored} for each {self._operation} {self._within}"
         return self._check(text, f"is shown by {read.step.label} as it is stored")
 
     def _lookup(self, read: ReadBack) -> Check:
         arguments = self._arguments(read)
-        call = self._client.call(
-            self._read(read, "find", "if {} then n else none"), ", ".join(arguments)
-        )
+        call = self._client.call(self.read_name(read), ", ".join(arguments))
         head = f"acknowledged {self._operation} by {arguments[-1]} appears"
         if read.is_removed:
             return self._check(
@@ -184,29 +196,21 @@ class CheckPrinter:
                 f"{'removes' if listing.is_removed else 'leaves'} {place}",
             )
 
-    def cache_fill(self) -> list[str]:
-        """Return the step with which a flow reads a record before it changes it."""
-        session, last = self._session, self._step
-        flow = session.script.prerequisites(last)
-        for read in self._write.reads:
-            is_read_anyway = any(session.script.steps[e].label == read.step.label for e in flow)
-            subject = session.script.subject(last)
-            if last.index not in read.step.needs and subject is not None and not is_read_anyway:
-                is_twin = self._twin(read) is not None
-                name = (
-                    self._read(read, "shows", "{}")
-                    if is_twin
-                    else self._read(read, "find", "if {} then n else none")
-                )
-                values = [*session.parameters(read.step, is_check=True), subject]
-                return [f"call {name}({', '.join(session.in_flow(each, last) for each in values)})"]
-        return []
-
-    def list_probe(self) -> list[str]:
-        """Return the step with which a flow awaits its new record in a list."""
-        if not (listing := self._write.listing) or not listing.shows_latest:
-            return []
-        step = listing.step
-        text = f'(n) {self._session.action(step)} returns {text_of(step)} contains "{{n}}"'
-        name = self._client.declare(f"lists_{noun_of(step)}", text)
-        return [f"let is_listed = call {name}(n) until is_listed {self._within}"]
+    def _no_duplicate(self, listing: Listing) -> Check:
+        """Return the check of a list that does not show all its rows at once."""
+        step, pages, name = listing.step, listing.pages, f"list_{noun_of(listing.step)}s"
+        rows = f"{json_field(step, listing.column or ())} or none"
+        if pages is None:
+            action = self._session.action(step, listing.query)
+            name = self._client.declare(name, f"() {action} returns {rows}")
+        else:
+            query = "&".join(filter(None, [listing.query, f"{pages.name}={{at}}"]))
+            returns = f"if code == 404 or ({rows}) == none then [] else {rows}"
+            text = f"(at) {self._session.action(step, query)} returns {returns}"
+            page = self._client.declare(f"page_of_{noun_of(step)}s", text)
+            lines = [f"let page_{each} = call {page}({each})" for each in pages.values]
+            total = " + ".join(f"page_{each}" for each in pages.values)
+            name = self._client.flow(name, [], lines, f" returns {total}")
+        head = f"acknowledged {self._operation} by {self._row(listing.row, listing.number_of)}"
+        text = f"every {head} appears at most once in {self._client.call(name)} {self._within}"
+        return self._check(text, f"leaves no second row in {step.label}")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from enum import Enum, auto
 
 from planc.scaffold.learning.lessons import Lesson, Write
 
@@ -71,14 +72,24 @@ class Probe:
     step: int = 0
 
 
+class Moment(Enum):
+    START = auto()
+    """One at a time before the load, while a list has room and no other write refreshes it."""
+    RECOVERY = auto()
+    WAIT = auto()
+    """Before the final checks, which then need not wait for jobs."""
+    END = auto()
+
+
 @dataclass(frozen=True)
 class Check:
     text: str
+    """A condition to await at the start or after an incident, and otherwise a statement."""
     lesson: Lesson
     write: Write
     claim: str
     """What it says about the write, as a phrase that identifies it among the write's checks."""
-    is_wait: bool = False
+    moment: Moment = Moment.END
 
     @property
     def failure(self) -> str:

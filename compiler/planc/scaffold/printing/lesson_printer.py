@@ -8,10 +8,11 @@ from typing import NamedTuple
 from planc.scaffold.learning.lessons import Lesson
 from planc.scaffold.learning.steps import Script, Step
 from planc.scaffold.printing.check_printer import CheckPrinter, Readers
-from planc.scaffold.printing.draft import Draft, Probe, Workload
+from planc.scaffold.printing.draft import Check, Draft, Probe, Workload
+from planc.scaffold.printing.probe_printer import ProbePrinter
 from planc.scaffold.printing.session_printer import SessionPrinter
 from planc.scaffold.recording.exchanges import Door
-from planc.scaffold.stack_facts import HEALTH
+from planc.scaffold.request_templates import HEALTH
 from planc.scaffold.stack_names import StackNames
 from planc_vocabulary.compose.stack import plan_name
 
@@ -36,24 +37,21 @@ def add_lesson(
     session = SessionPrinter(lesson, reads, names, draft)
     loads: dict[tuple[Door, bool], list[_Share]] = {}
     late = {each.step.index for each in lesson.writes if each.is_late}
-    # A change is probed only if it starts a job, because its flow takes a second.
-    probed = [e for e in lesson.writes if script.subject(e.step) is None or e.is_late]
     for write in lesson.writes:
         step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
         draft.checks += checks.checks()
-        name, count = session.flow(write, f"{session.operation(step)}_flow", checks.cache_fill())
+        probes = ProbePrinter(session, write, checks)
+        name = probes.load()
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
         loads.setdefault((step.door, is_slow), []).append(share)
-        if write in (probed or lesson.writes[:1]):
-            if listed := checks.list_probe():
-                name, count = session.flow(write, f"{session.operation(step)}_and_list", [], listed)
-            call = session.client(step.door).call(name, ", ".join(["unique_number()"] * count))
-            draft.probes.append(Probe(call, lesson, step.index))
+        for probe in probes.probes():
+            draft.checks.append(probe) if isinstance(probe, Check) else draft.probes.append(probe)
     for step in reads:
         name = session.operation(step)
         loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
-        draft.probes.append(Probe(session.client(step.door).call(name), lesson, step.index))
+        rows = " has count(json) > 0" * (step.index in lesson.filled)
+        draft.probes.append(Probe(session.client(step.door).call(name) + rows, lesson, step.index))
     for (door, is_slow), shares in loads.items():
         clients, think = max(each.clients for each in shares), THINK_SECONDS
         if is_slow:

@@ -69,9 +69,19 @@ class SessionPrinter(FlowValues):
         return self.client(step.door).declare(operation_name(self.script, step) + suffix, text)
 
     def flow(
-        self, write: Write, name: str, before: Sequence[str], after: Sequence[str] = ()
+        self,
+        write: Write,
+        name: str,
+        before: Sequence[str],
+        after: Sequence[str],
+        *,
+        keeps: bool,
+        pauses: bool = True,
     ) -> tuple[str, int]:
-        """Declare all that a write needs. Return what to send, and how many numbers that takes."""
+        """Declare all that a write needs. Return what to send, and how many numbers that takes.
+
+        `keeps` says that the steps `after` use the write's result.
+        """
         last = write.step
         steps = [self.script.steps[each] for each in self.script.prerequisites(last)]
         values = {each for step in (*steps, last) for each in self.parameters(step)}
@@ -82,7 +92,7 @@ class SessionPrinter(FlowValues):
         operations = [self.operation(e, "_first" * (e.index in self.writes)) for e in steps]
         lines = [self.call_step(*each, last) for each in zip(steps, operations, strict=True)]
         pause = _BEFORE_FORM if all(each.is_read for each in steps) else _BEFORE_CHANGE
-        lines += [*before, *[f"wait {pause}"] * bool(steps)]
-        lines += [self.call_step(last, self.operation(last), last, keeps=False), *after]
+        lines += [*before, *[f"wait {pause}"] * bool(steps and pauses)]
+        lines += [self.call_step(last, self.operation(last), last, keeps=keeps), *after]
         names = [self.in_flow(each, last) for each in numbers]
         return self.client(last.door).flow(name, names, lines), len(numbers)

@@ -19,7 +19,7 @@ from planc.scaffold.request_templates import (
 )
 from planc.scaffold.survey.body_guesses import PASSWORD
 from planc.scaffold.survey.body_repairs import MAX_REPAIRS, repaired
-from planc.scaffold.survey.entries import NEEDS_LOGIN, Login
+from planc.scaffold.survey.entries import NEEDS_LOGIN
 from planc.scaffold.survey.http_sender import HttpSender, Response
 from planc.scaffold.survey.path_search import LOG_IN, NO_ROUTE, SIGN_UP, Candidate
 from planc.scaffold.survey.record_keys import Scope, Sent, keys_of
@@ -76,18 +76,6 @@ class AccountLogin:
         for candidate in self._sign_ups if self._logins else ():
             if (sign_up := self._accepted(candidate)) and (found := self._log_in(sign_up)):
                 return found
-        return None
-
-    def template(self) -> Login | None:
-        """Return the login with placeholders, for a user who has an account."""
-        for candidate in self._logins:
-            for form in _forms(candidate):
-                # A server may refuse the placeholders before it looks for their account.
-                tried = _with_account(form, _USER, _EMAIL, PASSWORD)
-                if self._sender.send(tried).status not in (0, 415, 422, *NO_ROUTE):
-                    request = _with_account(form, "USER", "EMAIL", "PASSWORD")
-                    # RFC 6749 names the field of a login by form.
-                    return Login(request, ("token" if request.json else "access_token",))
         return None
 
     def _log_in(self, sign_up: Sent) -> Account | None:

@@ -5,20 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from planc.scaffold.recording.exchanges import Door, Exchange
-from planc.scaffold.request_templates import Place, Request
+from planc.scaffold.request_templates import Request
 
 NEEDS_LOGIN = (401, 403)
 MAX_ENTRIES, MAX_WRITES, MAX_READS = 3, 4, 6
 """The limits that keep a plan short. Those of the operations are for each entry point."""
-
-
-@dataclass(frozen=True)
-class Login:
-    """A login with the placeholders USER, EMAIL and PASSWORD, for a user who has an account."""
-
-    request: Request
-    token_place: Place
-    """Where the response probably has the token."""
 
 
 @dataclass
@@ -40,8 +31,6 @@ class Entry:
     """The requests that did not succeed, each with its status, or 0 without a response."""
     omitted: list[str] = field(default_factory=list)
     """One phrase for each further operation that the session lacks."""
-    login: Login | None = None
-    """Set only if operations need a login, and no account could be created."""
     doubts: list[str] = field(default_factory=list)
     """What a healthy service would probably have shown, and this one did not."""
 

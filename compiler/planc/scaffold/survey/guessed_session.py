@@ -38,6 +38,7 @@ from planc.scaffold.survey.record_keys import (
 
 _JOB = re.compile(r"(?i)task|job|status|result")
 _MAX_STEPS, _MAX_FORMS, _MAX_ATTEMPTS = 4, 4, 6
+_SMALLEST_PAGE = 10
 
 
 class GuessedSession:
@@ -60,6 +61,8 @@ class GuessedSession:
         """The ids so far, and the numbers that bodies and responses have anyway."""
         self._kept: list[tuple[Write, object]] = []
         self._pending: list[Candidate] = []
+        self._fresh: dict[str, Response] = {}
+        """The response to each plain read before the first write, by its path."""
 
     def record(self, *, may_write: bool, is_fresh: bool) -> None:
         """Add to the entry. Unless `is_fresh`, a record may exist only because of the survey."""
@@ -99,6 +102,7 @@ class GuessedSession:
         # Data tests more of a stack than a page does, and that more than a health check.
         working.sort(key=lambda e: (bool(HEALTH.search(e[0].path)), e[1].json is None))
         trials.reads = [read for read, _ in working]
+        self._fresh = {read.path: response for read, response in working}
         for read, response in working[:MAX_READS]:
             self._keep(read, response)
 
@@ -181,6 +185,8 @@ class GuessedSession:
         for read in (lists or trials.lists_of(write.request))[:1]:
             if (response := trials.send(within(self._scope, read))).is_ok:
                 self._keep(read, response)
+            if _stays_short(write.request, read, self._fresh.get(read.path), response):
+                self._entry.doubts.append(f"a record of {write.request.label} in {read.label}")
         self._add_job(write, sent, has_record=shown.is_ok)
         return shown
 
@@ -258,6 +264,23 @@ class GuessedSession:
                 self._keep(request, response)
             else:
                 del entry.exchanges[count:]
+
+
+def _stays_short(write: Request, read: Request, fresh: Response | None, now: Response) -> bool:
+    """Return whether the list at a write's own path has not grown, although it has room."""
+    paths = {each.path.partition("?")[0].rstrip("/") for each in (write, read)}
+    if fresh is None or len(paths) > 1 or not write.is_unique:
+        return False
+    rows = _row_count(fresh.json)
+    is_short = fresh.text.strip() == "null" or (rows is not None and rows < _SMALLEST_PAGE)
+    return is_short and now.text == fresh.text
+
+
+def _row_count(value: object) -> int | None:
+    """Return the length of the longest list in an envelope, or None if it has no list."""
+    if isinstance(value, dict):
+        return max((n for n in map(_row_count, value.values()) if n is not None), default=None)
+    return len(value) if isinstance(value, list) else None
 
 
 def _toggled(update: Request, record: Response) -> Request:

@@ -20,7 +20,7 @@ from planc.scaffold.survey.guessed_session import GuessedSession
 from planc.scaffold.survey.http_sender import HttpSender, Sender
 from planc.scaffold.survey.node_networks import NodeNetworks, RunningNode, running_nodes
 from planc.scaffold.survey.open_doors import STARTS_WITHIN, open_ports, responding
-from planc.scaffold.survey.path_search import Candidate, PathProbe, described, search_paths
+from planc.scaffold.survey.path_search import LOG_IN, Candidate, PathProbe, described, search_paths
 from planc.scaffold.survey.plain_words import PlainWords
 from planc.scaffold.survey.source_hints import read_source_hints
 from planc_vocabulary.compose.stack import plan_name
@@ -189,10 +189,9 @@ class StackSurvey:
         )
         session.record(may_write=may_write, is_fresh=not self._has_written)
         self._has_written |= may_write and not all(each.is_read for each in firsts)
-        if entry.is_locked and may_write and not account and isinstance(sender, HttpSender):
-            entry.login = login = AccountLogin(sender, harmless).template()
-            others = [e for e in entry.rejected if not login or e[0].label != login.request.label]
-            entry.rejected = others or entry.rejected
+        # A login refuses any guess, which says nothing about it.
+        others = [e for e in entry.rejected if e[0].is_read or not LOG_IN.search(e[0].path)]
+        entry.rejected = others or entry.rejected
 
     def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
         """Yield the descriptions whose operations an entry point serves, each with its origin."""
