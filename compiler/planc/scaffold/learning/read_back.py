@@ -119,7 +119,7 @@ class ReadTrial:
         )
 
     def _replaces(self) -> bool:
-        """Return whether the write sets a field anew that the read showed of the same record."""
+        """Return whether the write sets a field again that the read showed of the same record."""
         own = [e for e in self.write.body_slots if isinstance(e.origin, Unique)]
         names = {each.name for each in own if each.options[0] is each.origin}
         fields = {place[-1] for place, _ in leaves(self.before[0].json) if place}
