@@ -280,7 +280,7 @@ def test_a_load_that_no_check_follows_is_left_alone() -> None:
     assert squeezed(own) in merge(plan("create") + own, plan("update", clients=7)).text
 
 
-def test_operations_at_one_path_are_told_apart() -> None:
+def test_operations_at_one_path_are_distinguished() -> None:
     def mutation(name: str, query: str) -> str:
         return re.sub(
             r'"/(orders|tags)" json {', f'"/graphql" json {{ query: "{query}",', plan(name)

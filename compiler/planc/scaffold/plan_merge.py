@@ -172,9 +172,9 @@ def _additions(
 
 
 def _known_writes(new: PlanIndex, clients: ClientImport) -> Iterator[str]:
+    checked = set(map(named_by, new.selections))
     for name, known in clients.known.items():
-        is_login = name.client in new.logins
-        if is_write(new.operations[name]) and not is_login and name not in clients.added:
+        if name in checked and name not in clients.added:
             yield f"{name.name} and its checks, because the plan has it as {'.'.join(known)}"
 
 
