@@ -1,4 +1,4 @@
-"""A session in Chromium with `recorded_shop`, from which the files in `recordings` were saved."""
+"""A session in Chromium with `browsed_shop`, from which the files in `recordings` were saved."""
 
 from __future__ import annotations
 

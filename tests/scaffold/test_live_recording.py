@@ -16,7 +16,7 @@ from pathlib import Path
 
 import httpx
 import pytest
-from tests.scaffold import recorded_shop, shop_session
+from tests.scaffold import browsed_shop, shop_session
 from tests.support.base_image import import_image
 from tests.support.docker import require_engine
 
@@ -43,7 +43,7 @@ services:
 @pytest.fixture(autouse=True)
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    shutil.copy(recorded_shop.__file__, "shop.py")
+    shutil.copy(browsed_shop.__file__, "shop.py")
 
 
 @pytest.fixture(scope="module")

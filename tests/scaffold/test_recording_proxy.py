@@ -12,7 +12,7 @@ from queue import SimpleQueue
 
 import httpx
 import pytest
-from tests.scaffold.recorded_shop import LARGE, Server, Shop
+from tests.scaffold.browsed_shop import LARGE, Server, Shop
 from websockets.sync.client import connect
 
 from planc.scaffold.recording.entrances import Entrance
