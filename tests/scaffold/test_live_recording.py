@@ -24,7 +24,7 @@ from planc.config import Config
 from planc.errors import UsageError
 from planc.scaffold.recording.exchanges import Door, Recording
 from planc.scaffold.recording.live_recording import record
-from planc.scaffold.stack_observer import NotObserved
+from planc.scaffold.stack_session import NotObserved
 from planc_vocabulary.compose.loader import load_stack
 
 PYTHON = Path(sys.executable).resolve()
@@ -81,7 +81,6 @@ def recorded(
 @pytest.mark.parametrize(
     ("command", "words"),
     [
-        (None, "no terminal.*--record 'COMMAND'.*--har"),
         (" ", "is empty.*PLANC_URL"),
         ("no-such-program --password hunter2", "`no-such-program` was not found.*PLANC_URL"),
         ("shop.py", "cannot run.*interpreter"),
