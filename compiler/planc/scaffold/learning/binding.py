@@ -6,7 +6,6 @@ becomes a unique value. Both are proposals: a slot keeps its other options, and 
 
 from __future__ import annotations
 
-import binascii
 import re
 from base64 import b64decode
 from collections.abc import Iterator, Sequence
@@ -82,6 +81,8 @@ class _Binder:
         self._credentials = Credentials([*cookies, *self._set_cookies.values()])
         self._passwords = [_passwords(each.request) for each in exchanges]
         self._headers = [pair for each in exchanges for pair in each.request.headers]
+        logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
+        self._basic_passwords = {password for _, password in logins}
         self._literal_paths: set[tuple[str, ...]] = set()
         self._named: dict[tuple[str, ...], Slot] = {}
         """The ids in earlier paths. A path goes on naming the same record until that is deleted."""
@@ -106,7 +107,7 @@ class _Binder:
         step.headers = dict(self._header_slots(request, step))
         script.steps.append(step)
         self._settle_texts(step)
-        is_reused = any(passwords & each for each in self._passwords)
+        is_reused = any(passwords & each for each in (*self._passwords, self._basic_passwords))
         is_login = not step.is_read and bool(LOGIN.search(path))
         if is_login or (passwords and (is_reused or not self._has_written)):
             script.account.append(index)
@@ -262,14 +263,20 @@ class _Binder:
 
     def _authorization(self, value: str) -> Pieces:
         scheme, space, token = value.rpartition(" ")
-        if scheme.lower() == "basic":
-            with suppress(binascii.Error, UnicodeDecodeError):
-                user, _, password = b64decode(token).decode().partition(":")
-                if password:
-                    self._credentials.credential("password", password)
-                    secret = self._field("token", password, is_typed=False)
-                    return ["Basic ", Base64([f"{user}:", secret])]
+        user, password = _basic_login(value)
+        if password:
+            self._credentials.credential("password", password)
+            return ["Basic ", Base64([f"{user}:", self._field("token", password, is_typed=False)])]
         return [scheme + space, self._field("token", token, is_typed=False)]
+
+
+def _basic_login(authorization: str) -> tuple[str, str]:
+    """Return the user and the password, or two empty strings for another scheme."""
+    scheme, _, token = authorization.partition(" ")
+    with suppress(ValueError):
+        user, _, password = b64decode(token).decode().partition(":")
+        return (user, password) if scheme.lower() == "basic" else ("", "")
+    return "", ""
 
 
 def _is_key(name: str) -> bool:

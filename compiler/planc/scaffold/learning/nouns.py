@@ -36,7 +36,7 @@ def field_noun(name: str) -> str:
 def path_words(segments: Sequence[object]) -> list[str]:
     """Return the words of a path, without values, versions and file extensions."""
     words = (snake_case(each.partition(".")[0]) for each in segments if isinstance(each, str))
-    return [each for each in words if each and not re.fullmatch(r"api|v\d+", each)]
+    return [each for each in words if each and not re.fullmatch(r"api|id|v\d+", each)]
 
 
 def path_noun(segments: Sequence[object]) -> str:

@@ -33,6 +33,9 @@ class ProbePrinter:
         """Declare what the load sends for the write, and return its name."""
         return self._load_flow()[0]
 
+    def rehearsal(self) -> Probe:
+        return Probe(self._call(*self._load_flow()), self._session.lesson, self._step.index)
+
     def probes(self) -> Iterator[Check | Probe]:
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
         reads = list(self._awaited_reads())
