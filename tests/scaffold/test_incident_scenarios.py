@@ -138,10 +138,9 @@ def test_each_shape_of_stack_gets_a_clean_plan_and_one_hunt(
 def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path: Path) -> None:
     text, summary = write(tmp_path, links=[("web", "api"), ("api", "db"), ("worker", "db")])
     assert "restart_if_failed([api, web, worker], patience)" in text
-    assert summary[:3] == [
+    assert summary[:2] == [
         "incidents of api, web, worker: busy_crash",
-        "incidents of worker: graceful_restart",
-        "incidents of db, web: new_container",
+        "incidents of db, web, worker: new_container",
     ]
 
 

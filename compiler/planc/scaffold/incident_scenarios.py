@@ -72,10 +72,13 @@ class IncidentScenarios:
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
         self._crashed = [each for each in self._targets if each in self._own]
-        self._replaced = list(filter(self._may_hold_data, self._targets))
-        # A long outage and a new container include a graceful restart.
-        covered = {*self._callers, *(() if self._lacks(library.NEW_CONTAINER) else self._replaced)}
-        self._restarted = [each for each in self._targets if each not in covered]
+        # A long outage and a new container both include a graceful restart.
+        others = [each for each in self._targets if each not in self._callers]
+        replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]
+        self._replaced = replaced if facts.is_observed else []
+        self._restarted = (
+            [] if self._replaced and not self._lacks(library.NEW_CONTAINER) else others
+        )
 
         is_free = names.reserve([library.REPAIR, *(each.name for each in library.ALL)])
         alias = "" if is_free else names.unique("incidents")
@@ -99,13 +102,10 @@ class IncidentScenarios:
 
     def _may_hold_data(self, service: str) -> bool:
         """A service may hold data if it needs no other, has a volume, or takes part in a write."""
-        facts, exercise = self._facts, self._exercise
-        is_used = service in exercise.reached or any(service == e for _, e in facts.links)
         mounts = self._stack.services[service].settings.get("volumes", ())
         has_volume = any(each["type"] == "volume" and each.get("source") for each in mounts)
-        is_leaf = all(service != client for client, _ in facts.links)
-        may_store = is_leaf or has_volume or service in exercise.writers
-        return facts.is_observed and is_used and may_store
+        is_leaf = all(service != client for client, _ in self._facts.links)
+        return is_leaf or has_volume or service in self._exercise.writers
 
     def _lacks(self, fault: LibraryFault) -> str:
         """Return why the engine cannot inject a fault, or an empty string."""
