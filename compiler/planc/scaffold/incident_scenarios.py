@@ -205,23 +205,27 @@ class IncidentScenarios:
             return
         groups, faults = self._names.groups, self._possible(library.OF_DEPENDENCIES)
         table = ['allow idle-faults "a dependency may get no request during a fault"']
-        table += ["cases", f"| {self._service} | {self._callers_name} |"]
-        table += (f"| {groups([e])} | [{groups(some)}] |" for e, some in self._callers.items())
-        injection = f"{self._incident}({self._service}, {self._callers_name})"
+        rows = [(groups([e]), f"[{groups(some)}]") for e, some in self._callers.items()]
+        service, callers = (self._service, self._callers_name) if rows[1:] else rows[0]
+        if rows[1:]:
+            table += ["cases", *(f"| {a} | {b} |" for a, b in ((service, callers), *rows))]
+        injection = f"{self._incident}({service}, {callers})"
         loop = self._loop(self._incident, ", ".join(map(self._name_of, faults)), injection)
-        title = f"the dependency {{{self._service}}} fails"
+        name = f"{{{service}}}" if rows[1:] else _listed(self._callers)
+        title = f"the dependency {name} fails"
         yield from (*self._scenario(title, len(faults), table, [loop]), "")
 
     def _service_scenario(self) -> Iterator[str]:
         loops = [(fault, some) for fault, some in self._loops if not self._lacks(fault)]
-        steps = [
-            self._loop(
-                self._service, self._names.groups(some), f"{self._name_of(fault)}({self._service})"
-            )
-            for fault, some in loops
-        ]
+        steps = [self._for_each(fault, some) for fault, some in loops]
         count = sum(len(some) for _, some in loops)
         yield from self._scenario("services go down and come back", count, (), steps)
+
+    def _for_each(self, fault: LibraryFault, services: Sequence[str]) -> list[str]:
+        name, groups = self._name_of(fault), self._names.groups(services)
+        if not services[1:]:
+            return [f"{name}({groups})", f"{self._recovery}()"]
+        return self._loop(self._service, groups, f"{name}({self._service})")
 
     def _name_of(self, fault: LibraryFault) -> str:
         own = self._own_faults.get(fault)
@@ -235,8 +239,9 @@ class IncidentScenarios:
         steps = [line for each in loops for line in each]
         if not (self._load and steps):
             return steps
-        # Without `at`, the loops would start together.
-        return [f"run {self._load} {{", *(["at 0s {", *steps, "}"] if loops[1:] else steps), "}"]
+        # Without `at`, the steps would start together.
+        is_one = not loops[1:] and steps[-1] == "}"
+        return [f"run {self._load} {{", *(steps if is_one else ["at 0s {", *steps, "}"]), "}"]
 
     def _scenario(
         self, title: str, incidents: int, table: Sequence[str], loops: Sequence[Sequence[str]]

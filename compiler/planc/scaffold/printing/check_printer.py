@@ -111,7 +111,7 @@ class CheckPrinter:
             if (self._number_of(each), each.is_removed) == (read.number_of, read.is_removed)
             and (each.is_late or not (read.is_late and read.states))
         ]
-        return min(marks, key=lambda each: each.is_late, default=None)
+        return min(marks, key=lambda each: (each.is_late, each.row == NUMBER), default=None)
 
     def has_twin(self, read: ReadBack) -> bool:
         return self._twin(read) is not None

@@ -104,8 +104,12 @@ class FlowValues:
         return self.in_result(giver, value, self._result(giver))
 
     def _result(self, step: Step) -> str:
-        gives, name = self.gives(step), operation_name(self.script, step).removeprefix("get_")
-        return f"{name}_answer" if gives[1:] else self._names[gives[0]]
+        if not (gives := self.gives(step))[1:]:
+            return self._names[gives[0]]
+        steps = (*self.once, *self.repeated)
+        names = {e: operation_name(self.script, e) for e in steps if self.gives(e)[1:]}
+        twins = [e for e, name in names.items() if name == names[step] and e.index < step.index]
+        return f"{names[step].removeprefix('get_')}_answer{len(twins) + 1 if twins else ''}"
 
     def call_step(self, step: Step, operation: str, last: Step, *, keeps: bool = True) -> str:
         """Return the step of a flow that calls an operation, and that names its result."""

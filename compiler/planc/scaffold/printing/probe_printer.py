@@ -38,6 +38,9 @@ class ProbePrinter:
 
     def probes(self) -> Iterator[Check | Probe]:
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
+        if write.footprint.marks:
+            yield from self._beside_footprint()
+            return
         reads = list(self._awaited_reads())
         if listing and listing.is_probed and self._subject is not None:
             fill = [self._count(listing, self._subject, 1, "before")]
@@ -64,10 +67,26 @@ class ProbePrinter:
         elif self._subject is None or write.is_late or write is lesson.writes[0]:
             yield Probe(call, lesson, self._step.index)
 
+    def _beside_footprint(self) -> Iterator[Check | Probe]:
+        """Yield what the comparison with the tables leaves open: a stale list, or a dead worker."""
+        write, lesson, listing = self._write, self._session.lesson, self._write.listing
+        after = list(self._awaited_reads()) if any(each.is_late for each in write.reads) else []
+        places = [each.step.label for each in write.reads] * bool(after)
+        if listing and listing.is_probed and listing.shows_latest and self._subject is None:
+            after.append(self._count(listing, listing.number_of, 1, "copies"))
+            places.append(listing.step.label)
+        call = self._call(*self._flow("and_find", [], after))
+        if after:
+            claim = f"reaches {' and '.join(places)} after each incident"
+            yield Check(call, lesson, write, claim, Moment.RECOVERY)
+        elif self._subject is None or write.is_late or write is lesson.writes[0]:
+            yield Probe(call, lesson, self._step.index)
+
     @property
     def _is_awaited_in_load(self) -> bool:
         """One flow for the load and the probe keeps the plan short, but a job delays the load."""
-        return self._subject is not None and not any(each.is_late for each in self._write.reads)
+        is_read_back = self._subject is not None and not self._write.footprint.marks
+        return is_read_back and not any(each.is_late for each in self._write.reads)
 
     def _load_flow(self) -> tuple[str, int]:
         name = f"{self._session.operation(self._step)}_flow"
