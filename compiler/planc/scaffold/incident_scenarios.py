@@ -170,13 +170,12 @@ class IncidentScenarios:
         yield from self._dependency_scenario()
         yield from self._service_scenario()
 
-    def trial_lines(self, calls: Sequence[str] = ()) -> Iterator[str]:
+    def trial_lines(self) -> Iterator[str]:
         """Yield a scenario without faults, in which no failure hides another."""
         exercise = self._exercise
         yield from self._patience_lines()
         yield from ('scenario "the plan passes without faults" {', "stress off")
         yield from (*self._set_up_steps(), *self._probes())
-        yield from _together([f"eventually within {self._patience} {each}" for each in calls])
         yield from [f"run {self._load} for {_TRIAL_LOAD}"] if self._load else ()
         yield from (*exercise.waits, *_together(exercise.checks), "}")
 

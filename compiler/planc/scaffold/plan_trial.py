@@ -51,8 +51,7 @@ def prune(plan: StackPlan, text: str, summary: ScenarioSummary) -> bool:
         for each in summary.expectations
         if each.result is not Result.PASSED and each.line.startswith("survey.plan:")
     ]
-    checks_text = {each.text for each in plan.checks}
-    calls = [e for e in (*plan.draft.probes, *plan.draft.rehearsals) if e.text not in checks_text]
+    calls = plan.draft.probes
     probes = [(e, found) for line, found in failures for e in calls if line.endswith(e.text)]
     checks = [(e, found) for line, found in failures for e in plan.checks if line.endswith(e.text)]
     for probe, found in probes:

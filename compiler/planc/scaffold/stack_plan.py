@@ -57,9 +57,7 @@ class StackPlan:
 
     def trial_text(self, use: str) -> str:
         """Return the plan without its faults. Each probe and check is on one line, as it is."""
-        probed = {each.text for each in self.checks} | {each.text for each in self.draft.probes}
-        calls = [each.text for each in self.draft.rehearsals if each.text not in probed]
-        return "\n".join(self._lines(use, (), self.scenarios.trial_lines(calls))) + "\n"
+        return "\n".join(self._lines(use, (), self.scenarios.trial_lines())) + "\n"
 
     def _lines(self, use: str, comments: Sequence[str], scenarios: Iterable[str]) -> Iterator[str]:
         draft = self.draft

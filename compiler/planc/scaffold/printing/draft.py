@@ -104,8 +104,6 @@ class Draft:
     workloads: list[Workload] = field(default_factory=list)
     set_up: list[str] = field(default_factory=list)
     probes: list[Probe] = field(default_factory=list)
-    rehearsals: list[Probe] = field(default_factory=list)
-    """One call of each write, because the short load of a trial may leave one out."""
     checks: list[Check] = field(default_factory=list)
     variables: dict[str, str] = field(default_factory=dict)
     """The variables of the environment that it needs, each with its recorded value."""

@@ -45,7 +45,6 @@ def add_lesson(
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
         loads.setdefault((step.door, is_slow), []).append(share)
-        draft.rehearsals.append(probes.rehearsal())
         for probe in probes.probes():
             draft.checks.append(probe) if isinstance(probe, Check) else draft.probes.append(probe)
     for step in reads:

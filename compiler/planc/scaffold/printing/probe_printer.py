@@ -33,10 +33,8 @@ class ProbePrinter:
         """Declare what the load sends for the write, and return its name."""
         return self._load_flow()[0]
 
-    def rehearsal(self) -> Probe:
-        return Probe(self._call(*self._load_flow()), self._session.lesson, self._step.index)
-
     def probes(self) -> Iterator[Check | Probe]:
+        """Each write has one, so that every crash has an acknowledged request of it to lose."""
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
         if write.footprint.marks:
             yield from self._beside_footprint()
@@ -64,7 +62,7 @@ class ProbePrinter:
             labels = " and ".join(each.step.label for each in write.reads)
             claim = f"reaches {labels} after each incident"
             yield Check(call, lesson, write, claim, Moment.RECOVERY)
-        elif self._subject is None or write.is_late or write is lesson.writes[0]:
+        else:
             yield Probe(call, lesson, self._step.index)
 
     def _beside_footprint(self) -> Iterator[Check | Probe]:
@@ -79,7 +77,7 @@ class ProbePrinter:
         if after:
             claim = f"reaches {' and '.join(places)} after each incident"
             yield Check(call, lesson, write, claim, Moment.RECOVERY)
-        elif self._subject is None or write.is_late or write is lesson.writes[0]:
+        else:
             yield Probe(call, lesson, self._step.index)
 
     @property

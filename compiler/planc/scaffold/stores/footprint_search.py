@@ -98,7 +98,12 @@ class FootprintSearch:
     def _of_subject(self, numbers: Sequence[int]) -> Iterator[_Finding]:
         anchors = self._anchors(self._before, numbers)
         tables = {each.table for each in anchors}
-        anchors += (e for e in self._anchors(self._settled, numbers) if e.table not in tables)
+        # After a deletion, a log may be the only table with the number, and look like the record.
+        anchors += (
+            each
+            for each in self._anchors(self._settled, numbers)
+            if each.table not in tables and not passing_rows.reason_against(each.table, ())
+        )
         reached = (
             e for at in (self._before, self._settled) for e in self._reached(anchors, at, numbers)
         )
