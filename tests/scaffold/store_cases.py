@@ -51,6 +51,7 @@ create table receipts (id KEY, payment_id integer, sent_at WORD);
 create table likes (id KEY, order_id integer);
 create table audit_entries (id KEY, message WORD);
 create table order_events (id KEY, order_id integer);
+create table order_versions (id KEY, item WORD);
 create table jobs (id KEY, payload WORD);
 create table mails (id KEY, item WORD);
 create table tasks (id KEY, title WORD, status WORD default 'open');
@@ -118,6 +119,13 @@ SQL = {
     ),
     "delete": Case(
         ["subject no a row in orders"], "delete from orders where item = 'tea#S'", subject=_ORDER
+    ),
+    "delete with a history": Case(
+        ["subject no a row in orders"],
+        """insert into order_versions (item) values ('tea#S');
+        delete from orders where item = 'tea#S'""",
+        subject=f"{_ORDER}; insert into order_versions (item) values ('tea#S')",
+        left_out=("order_versions",),
     ),
     "soft delete": Case(
         ["subject no a row in orders where deleted_at is null"],

@@ -170,13 +170,23 @@ class _Binder:
             if is_key and not options and isinstance(found[-1], str):
                 options += [Unique(self._index, shape_of(value) or INTEGER)]
             if options or self._credentials.is_secret("", value):
-                found.append(Slot(noun, value, [*options, self._as_recorded("", value)]))
+                found.append(
+                    Slot(
+                        noun or self._giver_noun(options),
+                        value,
+                        [*options, self._as_recorded("", value)],
+                    )
+                )
                 if isinstance(slot := found[-1], Slot) and isinstance(slot.options[0], Given):
                     self._named[prefix] = slot
             else:
                 found.append(part)
                 self._literal_paths.add(prefix)
         return found
+
+    def _giver_noun(self, options: Sequence[Origin | Repeat]) -> str:
+        givers = (self._script.steps[each.step] for each in options if isinstance(each, Given))
+        return next((path_noun(each.path) for each in givers), "")
 
     def _values(self, value: Any, name: str) -> Any:
         match value:
@@ -206,8 +216,14 @@ class _Binder:
         shape = shape_of(value) if isinstance(value, str) else None
         options.append(self._as_recorded(name, value))
         if is_typed and not use.is_secret and shape:
-            is_choice = (_CHOICE.fullmatch(name) and " " not in use.value) or (
-                not isinstance(options[0], Repeat) and self._earlier.was_shown(use)
+            is_route = (
+                any(each[-1] == value for each in self._literal_paths)
+                and "name" in name.lower()[1:]
+            )
+            is_choice = (
+                is_route
+                or (_CHOICE.fullmatch(name) and " " not in use.value)
+                or (not isinstance(options[0], Repeat) and self._earlier.was_shown(use))
             )
             is_bound = isinstance(options[0], Given) or (
                 isinstance(options[0], Repeat) and is_reference

@@ -216,9 +216,9 @@ class Fitter:
         for is_read in (True, False):
             yield from [each.index for each in earlier if each.is_read == is_read][-1:]
 
-    def drop_constants(self, steps: Sequence[Step]) -> None:
+    def drop_constants(self) -> None:
         """Spell out the values that were the same in the recording and in all replays."""
-        for step in steps:
+        for step in self._script.steps:
             for slot in step.slots:
                 is_constant = self._replayer.values.get(slot.origin) == {str(slot.recorded)}
                 fixed = Fixed(slot.recorded)

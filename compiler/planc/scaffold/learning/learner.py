@@ -58,9 +58,7 @@ class Learner:
         self.lesson = Lesson(self._script)
         self._trials: WriteTrials
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
-        self._fitter.drop_constants(
-            [e for e in self._script.steps if e.index not in self._script.once]
-        )
+        self._fitter.drop_constants()
         self._find_reads()
 
     @property

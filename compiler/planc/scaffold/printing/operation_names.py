@@ -17,7 +17,7 @@ _MAX_LENGTH = 32
 def noun_of(step: Step) -> str:
     if own := _own_name(step):
         return singular(own.rpartition("_")[2])
-    return path_noun(step.path) or "record"
+    return path_noun(step.path) or next((e.name for e in slots_of(step.path)), "") or "record"
 
 
 def operation_name(script: Script, step: Step) -> str:
@@ -39,7 +39,7 @@ def operation_name(script: Script, step: Step) -> str:
         return (
             f"get_{last if last not in VERBS and not _ends_with_id(step) else noun}"
             if last
-            else "get_home"
+            else f"get_{noun if _ends_with_id(step) else 'home'}"
         )
     if verb := VERBS.get(last):
         return f"{verb}_{noun}"
