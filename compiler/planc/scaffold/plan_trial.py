@@ -27,15 +27,13 @@ def tried_plan(sessions: StackSessions, use: str, stack: Stack, facts: StackFact
         text = plan.trial_text(use)
         with _environment(plan.draft.variables):
             result = sessions.run(lambda _, text=text: text)  # type: ignore[misc]
-        if (summary := result.summary) is None:
-            raise result.error(stack)
-        if summary.verdict is ScenarioVerdict.PASSED:
+        summary = result.summary
+        if summary and summary.verdict is ScenarioVerdict.PASSED:
             sessions.forget()
             break
-        is_explained = prune(plan, text, summary)
         # A scenario that ended early has not tried the rest.
-        is_complete = len(summary.expectations) >= len(plan.draft.probes) + len(plan.checks)
-        if is_explained and is_complete:
+        count = len(plan.draft.probes) + len(plan.checks)
+        if summary and prune(plan, text, summary) and len(summary.expectations) >= count:
             break
         if not left:
             facts.doubts.append("a pass without faults")

@@ -191,12 +191,18 @@ class _Binder:
     def _values(self, value: Any, name: str) -> Any:
         match value:
             case dict():
-                return {key: self._values(each, key) for key, each in value.items()}
+                return {self._key(key): self._values(each, key) for key, each in value.items()}
             case list():
                 return [self._values(each, name) for each in value]
             case str() if name == "query" and "{" in value:
                 return value
         return self._field(name, value, is_typed=True) if type(value) in (str, int) else value
+
+    def _key(self, name: str) -> str | Slot:
+        """An id may be the name of a field, as in a list of permissions."""
+        use = Use(name, "id")
+        given = self._earlier.given(use, self._script.sign_ups) if use.is_distinctive else []
+        return Slot("id", name, [*given, Fixed(name)]) if given else name
 
     def _field(self, name: str, value: str | int, *, is_typed: bool) -> Slot:
         short, is_id = re.sub(r".*\[(\w+)\]", r"\1", name), bool(ID.fullmatch(name))

@@ -46,7 +46,8 @@ class Use:
 
     @property
     def is_distinctive(self) -> bool:
-        return self.is_secret or (len(self.value) >= 8 and not _WORDS.fullmatch(self.value))
+        is_name = _WORDS.fullmatch(self.value) and not re.search("[a-z][A-Z]", self.value)
+        return self.is_secret or (len(self.value) >= 8 and not is_name)
 
 
 class EarlierSteps:

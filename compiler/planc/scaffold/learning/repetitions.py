@@ -69,7 +69,7 @@ def _signature(step: Step, *, is_account: bool) -> object:
         is_word = len(value.options) == 1 and not str(value.recorded)[:1].isdigit()
         return value.recorded if is_account or (is_word and value.recorded != "") else None
 
-    body = tuple((place, mask(each)) for place, each in leaves(step.body))
+    body = tuple((*map(mask, place), mask(each)) for place, each in leaves(step.body))
     query = tuple((name, mask(each)) for name, each in step.query)
     # A PUT that chooses a new key is no repetition of one that names an old record.
     keys = tuple(isinstance(each.options[0], Unique) for each in slots_of(step.path))

@@ -142,7 +142,7 @@ class Replayer:
     def _filled(self, visit: Visit, body: Any) -> Any:
         match body:
             case dict():
-                return {name: self._filled(visit, each) for name, each in body.items()}
+                return {self._filled(visit, k): self._filled(visit, v) for k, v in body.items()}
             case list():
                 return [self._filled(visit, each) for each in body]
             case Slot():

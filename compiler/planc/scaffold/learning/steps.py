@@ -159,7 +159,8 @@ class Step:
 
     @property
     def body_slots(self) -> list[Slot]:
-        return [each for _, each in leaves(self.body) if isinstance(each, Slot)]
+        parts = (each for place, value in leaves(self.body) for each in (*place, value))
+        return list(dict.fromkeys(each for each in parts if isinstance(each, Slot)))
 
     @property
     def slots(self) -> list[Slot]:

@@ -103,7 +103,7 @@ class RequestPrinter:
         match value:
             case dict() if value:
                 fields = (
-                    f"{field_name(k)}: {self._body(v, is_typed=is_typed)}" for k, v in value.items()
+                    f"{self._key(k)}: {self._body(v, is_typed=is_typed)}" for k, v in value.items()
                 )
                 return f"{{ {', '.join(fields)} }}"
             case list():
@@ -111,6 +111,9 @@ class RequestPrinter:
             case Slot():
                 return self._slot(value, is_typed=is_typed)
         return literal(value)
+
+    def _key(self, key: str | Slot) -> str:
+        return self._text([key]) if isinstance(key, Slot) else field_name(key)
 
     def _slot(self, slot: Slot, *, is_typed: bool) -> str:
         is_integer = type(slot.recorded) is int
