@@ -115,7 +115,7 @@ NEW_CONTAINER = LibraryFault(
 )
 START_ALONE = LibraryFault(
     "callers_start_alone", incidents.START_ALONE, "a service that tries to connect only once"
-)
+).lasting(6500)
 OF_DEPENDENCIES = (
     LibraryFault(
         "callers_crash",

@@ -117,7 +117,7 @@ class Page:
             if found := _context(self.location, at, value):
                 noun = path_noun(self.location[:at].split("/")[-3:])
                 nouns = frozenset({noun or self._noun})
-                yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=2)
+                yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=3)
         if self.json is not None:
             yield from self._json_offers(value, anchors)
         elif self.text:
