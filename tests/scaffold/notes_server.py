@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import socket
 import threading
 from collections.abc import Iterator
@@ -26,6 +27,8 @@ service {
   name: "Notes"
   method { name: "CreateNote" input_type: ".notes.Note" output_type: ".notes.Note" }
   method { name: "GetNote" input_type: ".notes.Note" output_type: ".notes.Note" }
+  method { name: "UpdateNote" input_type: ".notes.Note" output_type: ".notes.Note" }
+  method { name: "DeleteNote" input_type: ".notes.Note" output_type: ".notes.Note" }
 }
 """
 POOL = descriptor_pool.DescriptorPool()
@@ -36,10 +39,11 @@ Note = message_factory.GetMessageClass(POOL.FindMessageTypeByName("notes.Note"))
 class Notes:
     def __init__(self) -> None:
         self.notes: dict[int, Any] = {}
+        self.ids = itertools.count(1)
 
     async def create(self, stream: Any) -> None:
         note = await stream.recv_message()
-        note.id = len(self.notes) + 1
+        note.id = next(self.ids)
         self.notes[note.id] = note
         await stream.send_message(note)
 
@@ -48,10 +52,21 @@ class Notes:
             raise GRPCError(Status.NOT_FOUND)
         await stream.send_message(note)
 
+    async def update(self, stream: Any) -> None:
+        if (note := await stream.recv_message()).id not in self.notes:
+            raise GRPCError(Status.NOT_FOUND)
+        self.notes[note.id] = note
+        await stream.send_message(note)
+
+    async def delete(self, stream: Any) -> None:
+        await stream.send_message(self.notes.pop((await stream.recv_message()).id, Note()))
+
     def __mapping__(self) -> dict[str, Handler]:
         return {
-            f"/notes.Notes/{name}": Handler(handle, Cardinality.UNARY_UNARY, Note, Note)
-            for name, handle in (("CreateNote", self.create), ("GetNote", self.get))
+            f"/notes.Notes/{each.__name__.title()}Note": Handler(
+                each, Cardinality.UNARY_UNARY, Note, Note
+            )
+            for each in (self.create, self.get, self.update, self.delete)
         }
 
 

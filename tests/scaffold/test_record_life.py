@@ -19,7 +19,9 @@ from planc.project.project import Project
 from planc.scaffold.learning import learner, write_trials
 from planc.scaffold.learning.replay import Send
 from planc.scaffold.recording.exchanges import Answer, Door, SentRequest
+from planc.scaffold.request_templates import NUMBER
 from planc.scaffold.stack_plan import StackPlan
+from planc.scaffold.stores.footprints import Mark, Query, Reader
 from planc.scaffold.survey import guessed_session, operation_trials
 from planc.scaffold.survey.http_sender import HttpSender
 from planc_vocabulary.compose.loader import load_stack
@@ -95,6 +97,7 @@ def test_each_api_gets_its_verdict(half: int) -> None:
     for index, traits in enumerate(wanted):
         text = plan_for(traits).text(SERVICE.replace("TRAITS", traits))
         text = text.replace("patience = 30s", "patience = 6s")
+        text = text.replace("think   100ms", "think   400ms")
         # One restart is enough, and an upgrade takes no time on `sim`.
         text = re.sub(r"(?s) *for target in \S+ \{\s*busy_crash.*?\}\n", "", text)
         text = text.replace("new_container", "graceful_restart")
@@ -123,6 +126,17 @@ def test_a_field_that_the_write_sets_is_not_called_work() -> None:
 
 def test_a_list_that_never_shows_a_record_is_a_gap() -> None:
     assert "a record of POST /notes in GET /notes" in plan_for("unlisted").gaps[0]
+
+
+def test_lists_are_also_checked_beside_a_footprint() -> None:
+    plan = plan_for("")
+    rows = Query(Reader("api", "tables", "redis"), "notes", "command")
+    for write in plan.facts.writes:
+        write.footprint.marks = [Mark(rows, NUMBER, rows, "a row")]
+
+    summary = summary_of(StackPlan(plan.stack, plan.facts))
+
+    assert summary.count("GET /notes on a fresh stack") == len(plan.facts.writes) == 3
 
 
 def test_a_description_that_no_port_serves_is_named() -> None:

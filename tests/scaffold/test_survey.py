@@ -420,7 +420,10 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
         with closing(sender):
             plan, text, _ = surveyed(first, lambda _, request: sender.exchange(request))
 
-    assert read_backs(plan) == {"GRPC notes.Notes.CreateNote": "notes.Notes.GetNote"}
+    assert read_backs(plan) == {
+        f"GRPC notes.Notes.{each}Note": "notes.Notes.GetNote"
+        for each in ("Create", "Update", "Delete")
+    }
     assert "returns message.id" in text
 
 
@@ -531,6 +534,15 @@ def library() -> FastAPI:
     def get_review(book: int, key: int) -> Any:
         return found(book, key)
 
+    @app.post("/quotes")
+    def add_quote(quote: Book) -> None:
+        found("author", quote.author_id)
+        added("quote", quote)
+
+    @app.get("/quotes")
+    def list_quotes() -> Any:
+        return [row for key, row in rows.items() if key[0] == "quote"]
+
     @app.post("/shelves")
     def add_shelf(shelf: Shelf) -> None:
         rows["shelf", shelf.label] = shelf
@@ -548,6 +560,7 @@ def test_records_are_read_back_wherever_their_ids_are(serve: Serve) -> None:
     assert read_backs(plan) == {
         "POST /books": "/books/{id}",
         "POST /books/{id}/reviews": "/books/{id}/reviews/{id}",
+        "POST /quotes": "/quotes",
         "POST /shelves": "/shelves/{id}",
     }, summary
     assert "author_id: author_id" in text

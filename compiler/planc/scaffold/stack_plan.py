@@ -25,7 +25,14 @@ class StackPlan:
         self.draft = draft = Draft()
         readers = Readers(names, draft)
         for lesson in facts.lessons:
-            add_lesson(draft, lesson, names, readers, has_worker=bool(facts.workers))
+            add_lesson(
+                draft,
+                lesson,
+                names,
+                readers,
+                has_worker=bool(facts.workers),
+                is_guessed=bool(facts.entries),
+            )
         for api in facts.assumed:
             add_assumed_api(draft, api, names)
         self.checks = [each for each in draft.checks if not each.failure]

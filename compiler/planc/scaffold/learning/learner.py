@@ -9,7 +9,7 @@ from planc.scaffold.learning.binding import script_of
 from planc.scaffold.learning.fitting import Fitter
 from planc.scaffold.learning.lessons import Lesson, ReadBack, Write
 from planc.scaffold.learning.offers import Page
-from planc.scaffold.learning.read_back_lists import find_listing, listing_of_change
+from planc.scaffold.learning.read_back_lists import find_listing, is_creation, listing_of_change
 from planc.scaffold.learning.replay import Refusal, Replayer, Send, Visit
 from planc.scaffold.learning.steps import Step
 from planc.scaffold.learning.write_trials import WriteTrials
@@ -125,7 +125,8 @@ class Learner:
         for write, visits in results:
             step, subject = write.step, self._script.subject(write.step)
             visit, refusal = self._replay(step)
-            if subject in writes and (created := writes[subject].listing) and not refusal:
+            is_change = subject in writes and not write.listing and not refusal
+            if is_change and (created := writes[subject or 0].listing):
                 later = numbers.get(created.number_of, [])
                 sent = [*visits, visit]
                 write.listing = listing_of_change(self._replayer, created, step, sent, later)
@@ -171,7 +172,7 @@ class Learner:
         self, results: Sequence[tuple[Write, list[Visit]]]
     ) -> tuple[dict[int, Refusal], dict[int, list[int]]]:
         """Send each creation many times, and find its list. Return its refusal and its numbers."""
-        creations = [each for each in results if self._script.subject(each[0].step) is None]
+        creations = [each for each in results if is_creation(self._script, each[0].step)]
         reads = [self._script.steps[each] for each in self.lesson.reads]
         refusals, bursts = {}, {}
         for write, visits in creations:

@@ -11,7 +11,7 @@ from planc.scaffold.learning.lessons import Listing, Pages
 from planc.scaffold.learning.nouns import path_noun
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.replay import Replayer, Visit
-from planc.scaffold.learning.steps import Step
+from planc.scaffold.learning.steps import Script, Step, slots_of
 from planc.scaffold.request_templates import NUMBER, Place, leaves
 
 MIN_LISTED = 110
@@ -21,6 +21,15 @@ _ENDS, _MAX_LISTS = 5, 4
 _ROOM, _SHORT_PAGE = 8, 5
 """The most records that the start of a scenario adds to a list, and the shortest usual page."""
 _MAX_PAGES, _PAGED_ROWS = 20, 300
+
+
+def is_creation(script: Script, write: Step) -> bool:
+    """Return whether a write adds to a plain list, although its body may name another record."""
+    if (subject := script.subject(write)) is None:
+        return True
+    is_other = path_noun(write.path) != path_noun(script.steps[subject].path)
+    is_plain = write.method == "POST" and not any(slots_of(write.path))
+    return is_plain and is_other and write.has_number
 
 
 def find_listing(

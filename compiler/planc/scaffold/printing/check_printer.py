@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.scaffold.learning.lessons import Listing, ReadBack, Write
+from planc.scaffold.learning.read_back_lists import is_creation
 from planc.scaffold.learning.steps import Given
 from planc.scaffold.plan_syntax import literal
 from planc.scaffold.printing.draft import Check, Client, Draft, Moment
@@ -72,11 +73,11 @@ class CheckPrinter:
                 yield self._agreement(read, twin)
             elif not marks or (read.is_late and read.states):
                 yield self._lookup(read)
-        is_creation = self._session.script.subject(self._step) is None
+        adds = is_creation(self._session.script, self._step)
         if (listing := self._write.listing) and not marks:
-            if listing.is_whole and (is_creation or not self._write.reads):
+            if listing.is_whole and (adds or not self._write.reads):
                 yield from self._listing(listing)
-            elif is_creation and listing.column is not None:
+            elif adds and listing.column is not None:
                 yield self._no_duplicate(listing)
 
     def _check(self, text: str, claim: str, *, is_wait: bool = False) -> Check:

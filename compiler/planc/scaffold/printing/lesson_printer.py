@@ -31,7 +31,13 @@ class _Share(NamedTuple):
 
 
 def add_lesson(
-    draft: Draft, lesson: Lesson, names: StackNames, readers: Readers, *, has_worker: bool
+    draft: Draft,
+    lesson: Lesson,
+    names: StackNames,
+    readers: Readers,
+    *,
+    has_worker: bool,
+    is_guessed: bool,
 ) -> None:
     script, reads = lesson.script, list(_reads(lesson))
     session = SessionPrinter(lesson, reads, names, draft)
@@ -45,7 +51,7 @@ def add_lesson(
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
         loads.setdefault((step.door, is_slow), []).append(share)
-        for probe in probes.probes():
+        for probe in probes.probes(is_guessed=is_guessed):
             draft.checks.append(probe) if isinstance(probe, Check) else draft.probes.append(probe)
     for step in reads:
         name = session.operation(step)

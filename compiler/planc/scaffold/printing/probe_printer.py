@@ -10,6 +10,7 @@ import math
 from collections.abc import Iterator
 
 from planc.scaffold.learning.lessons import Listing, ReadBack, Write
+from planc.scaffold.learning.read_back_lists import is_creation
 from planc.scaffold.printing.check_printer import CheckPrinter
 from planc.scaffold.printing.draft import Check, Moment, Probe
 from planc.scaffold.printing.flow_values import Value
@@ -26,6 +27,7 @@ class ProbePrinter:
         self._session, self._write, self._step, self._checks = session, write, write.step, checks
         self._client = session.client(write.step.door)
         self._subject = session.script.subject(write.step)
+        self._is_change = not is_creation(session.script, write.step)
         jobs = math.ceil(_JOBS * session.lesson.job_seconds) * write.is_late
         self._within = f"within {max(checks.seconds, jobs)}s"
 
@@ -33,31 +35,28 @@ class ProbePrinter:
         """Declare what the load sends for the write, and return its name."""
         return self._load_flow()[0]
 
-    def probes(self) -> Iterator[Check | Probe]:
-        """Each write has one, so that every crash has an acknowledged request of it to lose."""
+    def probes(self, *, is_guessed: bool) -> Iterator[Check | Probe]:
+        """Each write has one, so that every crash has an acknowledged request of it to lose.
+
+        A recorded write with a footprint does without the first list check, to stay short.
+        """
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
+        listed = ""
+        if listing and listing.is_probed and (is_guessed or not write.footprint.marks):
+            listed = self._call(*self._list_flow(listing))
+            verb = "leaves" if listing.is_removed else "reaches"
+            claim = f"{verb} {listing.step.label} on a fresh stack"
+            yield Check(listed, lesson, write, claim, Moment.START)
         if write.footprint.marks:
             yield from self._beside_footprint()
             return
         reads = list(self._awaited_reads())
-        if listing and listing.is_probed and self._subject is not None:
-            fill = [self._count(listing, self._subject, 1, "before")]
-            wanted = int(not listing.is_removed)
-            end = [self._count(listing, listing.number_of, wanted, "after")]
-            yield self._first_listed(listing, self._call(*self._flow("and_list", fill, end)))
         if self._is_awaited_in_load:
             call = self._call(*self._load_flow())
-        elif self._subject is not None:
-            call = self._call(*self._flow("and_find", self._cache_fill(), reads))
+        elif listed and listing and listing.shows_latest and not self._is_change:
+            call = listed
         else:
-            call = ""
-            if listing and listing.is_probed:
-                fill = [f"call {self._counter(listing)}(n)"]
-                end = [*reads, self._count(listing, listing.number_of, 1, "copies")]
-                call = self._call(*self._flow("and_list", fill, end))
-                yield self._first_listed(listing, call)
-            if not (listing and listing.shows_latest):
-                call = self._call(*self._flow("and_find", [], reads))
+            call = self._call(*self._flow("and_find", self._cache_fill(), reads))
         if reads:
             labels = " and ".join(each.step.label for each in write.reads)
             claim = f"reaches {labels} after each incident"
@@ -65,15 +64,25 @@ class ProbePrinter:
         else:
             yield Probe(call, lesson, self._step.index)
 
+    def _list_flow(self, listing: Listing) -> tuple[str, int]:
+        """Declare the flow that lets a cache keep the list, sends the write and awaits it there."""
+        if self._is_change:
+            fill = self._count(listing, self._subject or 0, 1, "before")
+            end = [self._count(listing, listing.number_of, int(not listing.is_removed), "after")]
+            return self._flow("and_list", [fill], end, keeps=False)
+        end = [*self._awaited_reads(), self._count(listing, listing.number_of, 1, "copies")]
+        return self._flow("and_list", [f"call {self._counter(listing)}(n)"], end)
+
     def _beside_footprint(self) -> Iterator[Check | Probe]:
         """Yield what the comparison with the tables leaves open: a stale list, or a dead worker."""
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
-        after = list(self._awaited_reads()) if any(each.is_late for each in write.reads) else []
+        awaits_job = any(each.is_late for each in write.reads)
+        after = list(self._awaited_reads()) if awaits_job else []
         places = [each.step.label for each in write.reads] * bool(after)
-        if listing and listing.is_probed and listing.shows_latest and self._subject is None:
+        if listing and listing.is_probed and listing.shows_latest and not self._is_change:
             after.append(self._count(listing, listing.number_of, 1, "copies"))
             places.append(listing.step.label)
-        call = self._call(*self._flow("and_find", [], after))
+        call = self._call(*self._flow("and_find", [], after, keeps=awaits_job))
         if after:
             claim = f"reaches {' and '.join(places)} after each incident"
             yield Check(call, lesson, write, claim, Moment.RECOVERY)
@@ -83,7 +92,7 @@ class ProbePrinter:
     @property
     def _is_awaited_in_load(self) -> bool:
         """One flow for the load and the probe keeps the plan short, but a job delays the load."""
-        is_read_back = self._subject is not None and not self._write.footprint.marks
+        is_read_back = self._is_change and not self._write.footprint.marks
         return is_read_back and not any(each.is_late for each in self._write.reads)
 
     def _load_flow(self) -> tuple[str, int]:
@@ -92,11 +101,13 @@ class ProbePrinter:
         keeps = bool(after) and self._reads_result
         return self._session.flow(self._write, name, self._cache_fill(), after, keeps=keeps)
 
-    def _flow(self, suffix: str, before: list[str], after: list[str]) -> tuple[str, int]:
+    def _flow(
+        self, suffix: str, before: list[str], after: list[str], *, keeps: bool = True
+    ) -> tuple[str, int]:
         if not before and not after:
             return self._load_flow()
         name = f"{self._session.operation(self._step)}_{suffix}"
-        keeps = self._reads_result and (self._subject is None or suffix != "and_list")
+        keeps &= self._reads_result
         return self._session.flow(self._write, name, before, after, keeps=keeps, pauses=False)
 
     @property
@@ -109,11 +120,6 @@ class ProbePrinter:
 
     def _call(self, name: str, count: int) -> str:
         return self._client.call(name, ", ".join(["unique_number()"] * count))
-
-    def _first_listed(self, listing: Listing, call: str) -> Check:
-        verb = "leaves" if listing.is_removed else "reaches"
-        claim = f"{verb} {listing.step.label} on a fresh stack"
-        return Check(call, self._session.lesson, self._write, claim, Moment.START)
 
     def _read(self, read: ReadBack, number_of: int) -> tuple[str, str]:
         """Return the call of a read, and its result if it shows the record."""
