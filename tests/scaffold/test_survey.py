@@ -425,6 +425,7 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
         for each in ("Create", "Update", "Delete")
     }
     assert "returns message.id" in text
+    assert 'until code == "NOT_FOUND"' in text
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from planc.scaffold.printing.flow_values import Value
 from planc.scaffold.printing.operation_names import noun_of
 from planc.scaffold.printing.request_printer import json_field, text_of
 from planc.scaffold.printing.session_printer import SessionPrinter
+from planc.scaffold.recording.exchanges import GRPC
 
 _JOBS = 5
 """The number of jobs that may be ahead of a probe's own."""
@@ -144,6 +145,8 @@ class ProbePrinter:
                 number_of = self._subject or 0
             call, shown = self._read(read, number_of)
             condition = f"{name} {'!=' if read.is_removed else '=='} {shown}"
+            if read.is_removed and read.step.method == GRPC:
+                condition = f'code == "NOT_FOUND" or {condition}'
             yield f"let {name} = {call} until {condition} {self._within}"
 
     def _counter(self, listing: Listing) -> str:
