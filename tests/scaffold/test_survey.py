@@ -501,6 +501,28 @@ class Book(BaseModel):
     author_id: int
 
 
+class Seat(BaseModel):
+    id: int
+    guest: str
+
+
+def test_each_record_gets_an_id_of_its_own(serve: Serve) -> None:
+    app, seats = FastAPI(), dict[int, Seat]()
+
+    @app.post("/seats")
+    def put_seat(seat: Seat) -> None:
+        seats[seat.id] = seat
+
+    @app.get("/seats/{key}")
+    def get_seat(key: int) -> Any:
+        return seats.get(key) or Response(status_code=404)
+
+    plan, text, _ = surveyed(serve(app))
+
+    assert read_backs(plan) == {"POST /seats": "/seats/{id}"}
+    assert "id: int(n)" in text
+
+
 def library() -> FastAPI:
     """Return an API whose records have their ids in different places, and refer to each other."""
     app, rows = FastAPI(), dict[Any, Any]()

@@ -237,7 +237,10 @@ class _Binder:
             if not is_choice:
                 options.insert(len(options) - 1 if is_bound else 0, Unique(self._index, shape))
         elif is_typed and not use.is_secret and use.value.isdigit() and not _EFFORT.fullmatch(name):
-            options.append(Unique(self._index, INTEGER))
+            # Replays with one id could overwrite each other. A small one may be a seeded record's.
+            is_chosen = name == "id" and len(options) == 1 and len(use.value) > 2
+            is_chosen &= not self._use.names_record
+            options.insert(0 if is_chosen else len(options), Unique(self._index, INTEGER))
         return Slot(name, value, options)
 
     def _as_recorded(self, name: str, value: Any) -> Fixed | Credential:

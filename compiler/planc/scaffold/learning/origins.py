@@ -62,9 +62,10 @@ class EarlierSteps:
         is_update |= isinstance(step.path[-1], Slot) and _is_bound(step.path[-1])
         self._steps.append((step, Page(step.answer, noun)))
         for slot in step.slots:
-            if isinstance(slot.options[0], Unique) and isinstance(slot.recorded, str):
-                self._typed.setdefault(slot.recorded, []).append((step, slot))
-                if not is_account and not is_update and len(slot.recorded) > 2:
+            is_text = isinstance(slot.recorded, str)
+            if isinstance(slot.options[0], Unique) and (is_text or slot.name == "id"):
+                self._typed.setdefault(str(slot.recorded), []).append((step, slot))
+                if is_text and not is_account and not is_update and len(slot.recorded) > 2:
                     self._anchors.append(Anchor(step.index, slot.recorded, noun))
 
     def typed(self, use: Use) -> tuple[Step, Slot] | None:
