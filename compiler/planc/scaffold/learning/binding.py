@@ -26,8 +26,12 @@ from planc.scaffold.learning.steps import (
     Credential,
     Encoding,
     Fixed,
+    FormField,
     Given,
+    HeaderPart,
+    InPath,
     JarCookie,
+    JsonField,
     Origin,
     Pieces,
     Repeat,
@@ -216,6 +220,7 @@ class _Binder:
         is_password = use.is_secret and bool(PASSWORD.search(name))
         options: list[Origin | Repeat] = []
         options += [] if is_password else self._earlier.given(use, self._script.sign_ups)
+        options += [] if options else self._in_path(use.value)
         if not use.is_secret and (typed := self._earlier.typed(use)):
             is_reference = is_id or not is_typed or noun == path_noun(typed[0].path)
             options.insert(0 if is_reference else len(options), Repeat(typed[1]))
@@ -242,6 +247,16 @@ class _Binder:
             is_chosen &= not self._use.names_record
             options.insert(0 if is_chosen else len(options), Unique(self._index, INTEGER))
         return Slot(name, value, options)
+
+    def _in_path(self, text: str) -> list[Given]:
+        if not (parts := re.fullmatch(r"(\S*/)(\d+)(/?)", text)):
+            return []
+        use = Use(parts[2], "id", path_noun(parts[1].split("/")), is_id=True)
+        return [
+            Given(each.step, InPath(parts[1], each.source, parts[3]))
+            for each in self._earlier.given(use, self._script.sign_ups)
+            if isinstance(each.source, JsonField | FormField | HeaderPart)
+        ]
 
     def _as_recorded(self, name: str, value: Any) -> Fixed | Credential:
         is_secret = self._credentials.is_secret(name, value)

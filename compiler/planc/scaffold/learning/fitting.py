@@ -60,8 +60,14 @@ class Fitter:
                 self.left_out.append((step, "it sends no text, and names no recorded record"))
             elif len(self.writes) >= MAX_WRITES or time.monotonic() > self._deadline:
                 self.left_out.append((step, "one recording adds only so much; record it by itself"))
-            elif self._repeats(step) and (step.has_number or script.subject(step) is not None):
+            elif not self._repeats(step):
+                continue
+            elif step.has_number or script.subject(step) is not None:
                 self.writes.append(step)
+            else:
+                self.left_out.append(
+                    (step, "it accepts no unique text, and names no recorded record")
+                )
         script.one_time = [e for e in script.one_time if any(e < w.index for w in self.writes)]
 
     def _is_needed(self, step: Step) -> bool:

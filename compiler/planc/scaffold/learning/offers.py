@@ -14,6 +14,7 @@ from planc.scaffold.learning.nouns import ID, field_noun, path_noun
 from planc.scaffold.learning.steps import (
     FormField,
     HeaderPart,
+    InPath,
     JarCookie,
     JsonField,
     Source,
@@ -26,6 +27,8 @@ from planc_runtime.plan.html_forms import field_value
 _MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
 """The most characters between a typed text and the id of its record: in a row, and in an option."""
 _MAX_OCCURRENCES = 20
+_TOKEN = 10
+"""The least length of a value that needs no other evidence than its presence in a page."""
 _CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
 _SUFFIX = re.compile(r"/[a-z_-]+")
 
@@ -89,6 +92,12 @@ class Page:
     def read(self, source: Source, numbers: Mapping[int, int]) -> Any:
         """Return the value at a place, or None."""
         match source:
+            case InPath(before, inner, after):
+                return (
+                    None
+                    if (found := self.read(inner, numbers)) is None
+                    else f"{before}{found}{after}"
+                )
             case JsonField(place):
                 return part_at(self.json, place)
             case FormField(name):
@@ -99,8 +108,8 @@ class Page:
                 return next(iter(re.findall(pattern, header(self.headers, name))), None)
             case TextPart(pattern, anchor, is_last):
                 number = "" if anchor is None else str(numbers.get(anchor))
-                found = re.findall(pattern.replace(NUMBER, number), self.text)
-                return found[-is_last] if found else None
+                matches = re.findall(pattern.replace(NUMBER, number), self.text)
+                return matches[-is_last] if matches else None
         return None
 
     def offers(
@@ -123,7 +132,9 @@ class Page:
         elif self.text:
             names = [name, *(e for e in _names_near(self.text, value) if e != name)]
             fields = (e for e in names if e in self.text and field_value(self.text, e) == value)
-            yield from (Offer(FormField(each), each) for each in fields)
+            for each in fields:
+                nouns = frozenset({field_noun(each)} if ID.fullmatch(each) else ())
+                yield Offer(FormField(each), each, nouns)
             links = list(self._text_offers(value, anchors, lead)) if lead else []
             yield from (replace(each, is_certain=True) for each in links)
             others = () if links else self._text_offers(value, anchors)
@@ -152,7 +163,7 @@ class Page:
                 continue
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
-            if len(value) >= 16 and not name and re.findall(pattern, self.text)[0] == value:
+            if len(value) >= _TOKEN and not name and re.findall(pattern, self.text)[:1] == [value]:
                 yield Offer(TextPart(pattern), name, depth=11)
             for anchor in anchors:
                 for distance, source in self._anchored(at, before, pattern, anchor):
@@ -199,7 +210,7 @@ def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
         lead = "^/" if at == 1 else ""
     else:
         return None
-    group = r"(\d+)" if value.isdigit() else r"""([^\s/?#&"'<>]+)"""
+    group = r"(\d+)" if value.isdigit() and len(value) < _TOKEN else r"""([^\s/?#&"'<>]+)"""
     after = _SUFFIX.match(text, at + len(value))
     if lead in ("", "^/"):
         return "/", (lead or "^(?:.*//)?[^/]*/") + group
@@ -211,8 +222,12 @@ def _escaped(text: str) -> str:
 
 
 def _names_near(text: str, value: str) -> list[str]:
-    """Return the name of the tag that has a long value, as a `meta` has that of a header."""
-    if len(value) < 16 or (at := text.find(value)) < 0:
-        return []
-    tag = text[text.rfind("<", 0, at) : text.find(">", at)]
-    return re.findall(r"""\bname=["']?([^\s"'>]+)""", tag)[:1]
+    """Return the name of a tag with a long value, such as a `meta`, or of a hidden id field."""
+    found = []
+    for at in _occurrences(value, text):
+        tag = text[text.rfind("<", 0, at) : text.find(">", at)]
+        for name in re.findall(r"""\bname=["']?([^\s"'>]+)""", tag)[:1]:
+            found += (
+                [name] if len(value) >= _TOKEN or ("hidden" in tag and ID.fullmatch(name)) else []
+            )
+    return list(dict.fromkeys(found))[:2]

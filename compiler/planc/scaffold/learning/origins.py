@@ -24,7 +24,7 @@ from planc.scaffold.learning.steps import (
 _LOOKBACK = 200
 """The number of earlier responses in which a value is sought."""
 _MAX_ORIGINS, _MAX_ANCHORS = 3, 12
-_WORDS = re.compile(r"[A-Za-z]+([ _-][A-Za-z]+)*|[\d.:TZ+ -]+")
+_WORDS = re.compile(r"[A-Za-z]+([ ._-][A-Za-z]+)*|[\d.:TZ+ -]+")
 """A name or a date, which may be the same in two places by accident."""
 
 
@@ -109,7 +109,6 @@ class EarlierSteps:
         is_key = use.is_distinctive or bool(is_word and use.lead and _is_slug(use.value, anchors))
         for offer in page.offers(use.value, use.name, use.lead, anchors):
             is_field = isinstance(offer.source, FormField) and offer.name == use.name
-            is_in_text = isinstance(offer.source, TextPart)
             if is_field and not use.is_id:
                 yield offer
             elif is_key:
@@ -119,7 +118,7 @@ class EarlierSteps:
             elif offer.is_certain:
                 yield offer
             elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):
-                if use.noun in left or is_in_text or not step.is_read:
+                if use.noun in left or not (step.is_read and isinstance(offer.source, JsonField)):
                     yield replace(offer, nouns=left)
             elif is_field or (
                 offer.name == use.name and use.names_record and _is_version(step, use)

@@ -25,7 +25,7 @@ def shape_of(text: str) -> str | None:
         return url[1] + _numbered(url[2] or "/")
     if parts := _EMAIL.fullmatch(text) or _FILE.fullmatch(text):
         return _numbered(parts[1]) + parts[2]
-    if text.startswith("<") and (tag := re.match(r"(?s)((?:<[^>]*>)+)([^<]+)(.*)", text)):
+    if text.startswith("<") and (tag := re.match(r"(?s)((?:<[^>]*>\s*)+)([^<\s][^<]*)(.*)", text)):
         return tag[1] + _numbered(tag[2]) + tag[3]
     return _numbered(text.strip().splitlines()[0][:_MAX_LENGTH])
 

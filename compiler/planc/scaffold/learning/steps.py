@@ -46,7 +46,16 @@ class JarCookie:
     name: str
 
 
-Source = JsonField | FormField | HeaderPart | TextPart | JarCookie
+@dataclass(frozen=True)
+class InPath:
+    """An id that a request sends within a path, as in the field `"/users/7/"`."""
+
+    before: str
+    source: JsonField | FormField | HeaderPart
+    after: str
+
+
+Source = JsonField | FormField | HeaderPart | TextPart | JarCookie | InPath
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from planc.scaffold.learning.steps import (
     FormField,
     Given,
     HeaderPart,
+    InPath,
     JarCookie,
     JsonField,
     Pieces,
@@ -141,6 +142,8 @@ def numbered_text(shape: str, number: str, encode: Callable[[str], str] = str) -
 def extraction(step: Step, source: Source, number: Callable[[int], str | None]) -> str:
     """Return the expression for a value of a step's response."""
     match source:
+        case InPath(before, inner, after):
+            return f'"{_escaped(before)}{{{extraction(step, inner, number)}}}{_escaped(after)}"'
         case JsonField(place):
             return json_field(step, place)
         case FormField(name):
