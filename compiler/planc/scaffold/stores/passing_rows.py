@@ -21,7 +21,7 @@ _ANYWHERE = {
     _LOG: r"audit|changelog|historical|logentry|reversion|telescope",
     _CACHE: r"cache|idempoten|dedup|rate ?limit|throttl",
     QUEUE: r"outbox|queue|celery|kombu|pgboss|hangfire|qrtz|sidekiq|resque|asynq|dramatiq|huey",
-    SEARCH_INDEX: r"\bfts\b|full ?text|search index",
+    SEARCH_INDEX: r"\bfts\b|full ?text",
 }
 _LAST_WORD = {
     _LOG: {"log", "history", "hist", "aud", "revision", "version", "event", "activity", "trail"},
