@@ -15,7 +15,7 @@ from tests.scaffold import recorded_shop
 from tests.scaffold.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 
 from planc.cli.main import main
-from planc.scaffold.learning import write_trials
+from planc.scaffold.learning import replay, write_trials
 from planc.scaffold.learning.learner import Learner
 from planc.scaffold.plan_summary import summary_lines
 from planc.scaffold.recording.exchanges import Answer, Door, Exchange, SentRequest
@@ -239,3 +239,42 @@ def test_a_write_that_a_quota_ends_is_left_out() -> None:
 
     assert plan.facts.writes == []
     assert "402 instead of 201 after many writes" in "\n".join(summary_lines(plan))
+
+
+def test_a_key_in_the_query_is_a_secret() -> None:
+    class ByQuery(Shop):
+        def answer(self, method, path, headers, body):
+            path, _, key = path.partition("?key=")
+            headers = {**headers, "x-api-key": API_KEY if key == 2 * API_KEY else ""}
+            return super().answer(method, path, headers, body)
+
+    person = Person()
+    person.send = sender(ByQuery())
+    person.api("POST", f"1/boards?key={2 * API_KEY}", {"title": "Plans"})
+    person.api("GET", f"1/boards/1?key={2 * API_KEY}")
+    plan = learned(person.exchanges, ByQuery())
+
+    assert plan.draft.variables == {"APP_TOKEN": 2 * API_KEY}
+    assert API_KEY not in plan.text('use "compose.yaml"')
+
+
+def test_a_change_waits_for_a_record_that_a_queue_stores(monkeypatch: pytest.MonkeyPatch) -> None:
+    class Queued(Shop):
+        is_behind = False
+
+        def add(self, kind, fields):
+            self.is_behind = kind == "card"
+            return super().add(kind, fields)
+
+        def card(self, method, *arguments):
+            return (
+                (404, {})
+                if self.is_behind and method != "GET"
+                else super().card(method, *arguments)
+            )
+
+    shop = Queued()
+    monkeypatch.setattr(replay.time, "sleep", lambda _: setattr(shop, "is_behind", False))
+    basic(person := Person())
+
+    assert [each.step.label for each in learned(person.exchanges, shop).facts.writes] == CARDS

@@ -30,10 +30,11 @@ HEALTH = re.compile(
     r"(?i)(?<![a-z])(health(z|y|[_-]?check(er)?)?|live(z|ness)?|alive|readyz?|readiness|ping|up"
     r"|heartbeat|version|metrics|status|info|docs|redoc)/?$|[/.](health|actuator)[/.]"
 )
-
-_UUID = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-)[0-9a-f]{12}", re.IGNORECASE)
+LOGIN = re.compile(r"(?i)log[_-]?in|sign[_-]?in|/authorize")
+GRPC_READ = re.compile(r"\.(Get|List|Read|Find|Search|Query|Check)\w*$")
+UUID = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-)[0-9a-f]{12}", re.IGNORECASE)
 _REFERENCE = re.compile(r".+(_id|_ID|Id|ID)s?")
-_EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations)")
+EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations|count)")
 """Fields in which a large number may keep a worker busy for days."""
 
 Place = tuple[str | int, ...]
@@ -79,7 +80,7 @@ class Request:
     @property
     def is_read(self) -> bool:
         if self.method == "GRPC":
-            return bool(re.search(r"\.(Get|List|Read|Find|Search|Query|Check)\w*$", self.path))
+            return bool(GRPC_READ.search(self.path))
         return self.method == "GET"
 
     @property
@@ -174,7 +175,7 @@ def varied_bodies(example: Any, accepts: Callable[[Any], bool] = lambda _: True)
         template = example
         for place, value in leaves(example):
             name = next((each for each in reversed(place) if isinstance(each, str)), "")
-            is_effort = type(value) is int and _EFFORT.fullmatch(name)
+            is_effort = type(value) is int and EFFORT.fullmatch(name)
             if chooses(name, value) and not is_effort and (mark := varied(value)):
                 changed = replaced(template, place, mark)
                 if all(accepts(filled(changed, number)) for number in (1, FIRST_NUMBER)):
@@ -189,7 +190,7 @@ def varied(value: Any) -> str | None:
         return INTEGER
     if not isinstance(value, str):
         return None
-    if uuid := _UUID.fullmatch(value):
+    if uuid := UUID.fullmatch(value):
         return uuid[1] + DIGITS
     local, at, domain = value.partition("@")
     return None if value[:1].isdigit() else f"{local}{NUMBER}{at}{domain}"

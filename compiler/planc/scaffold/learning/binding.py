@@ -15,7 +15,7 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote
 
 from planc.scaffold.learning.bodies import CONTENT_TYPES, decoded
-from planc.scaffold.learning.credentials import LOGIN, LONG, PASSWORD, SECRET, Credentials
+from planc.scaffold.learning.credentials import LONG, PASSWORD, SECRET, Credentials
 from planc.scaffold.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.origins import EarlierSteps, Use
@@ -42,7 +42,7 @@ from planc.scaffold.learning.steps import (
     slots_of,
 )
 from planc.scaffold.recording.exchanges import GRPC, Exchange, SentRequest, header
-from planc.scaffold.request_templates import INTEGER, leaves
+from planc.scaffold.request_templates import EFFORT, INTEGER, LOGIN, leaves
 
 _OWN_HEADERS = re.compile(
     r"accept-.*|sec-.*|content-(length|encoding|type)|host|cookie|user-agent|origin|referer|dnt|te"
@@ -56,8 +56,6 @@ _CHOICE = re.compile(
     r"|priority|visibility|currency|lang(uage)?|locale|zone|submit|commit|next))\]?"
 )
 """Fields in which a server may store any word, but acts only on those that it knows."""
-_EFFORT = re.compile(r"(?i)n|(\w*_)?(type|seconds?|secs|ms|duration|delay|sleep|iterations|count)")
-"""Fields in which a large number may keep a worker busy for days."""
 _USER = re.compile("(?i)user|login|name|mail|ident|^id$")
 _REPEATED = (307, 308)
 _MAX_STEPS = 2000
@@ -82,7 +80,7 @@ class _Binder:
         self._script, self._earlier = Script(), EarlierSteps()
         self._set_cookies = {k: v for e in exchanges for k, v in Page(e.answer).cookies.items()}
         cookies = [value for each in exchanges for _, value in _cookies(each.request)]
-        self._credentials = Credentials([*cookies, *self._set_cookies.values()])
+        self._credentials = Credentials([*cookies, *self._set_cookies.values()], _keys(exchanges))
         self._passwords = [_passwords(each.request) for each in exchanges]
         self._headers = [pair for each in exchanges for pair in each.request.headers]
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
@@ -241,7 +239,7 @@ class _Binder:
             )
             if not is_choice:
                 options.insert(len(options) - 1 if is_bound else 0, Unique(self._index, shape))
-        elif is_typed and not use.is_secret and use.value.isdigit() and not _EFFORT.fullmatch(name):
+        elif is_typed and not use.is_secret and use.value.isdigit() and not EFFORT.fullmatch(name):
             # Replays with one id could overwrite each other. A small one may be a seeded record's.
             is_chosen = name == "id" and len(options) == 1 and len(use.value) > 2
             is_chosen &= not self._use.names_record
@@ -333,6 +331,20 @@ def _cookies(request: SentRequest) -> list[tuple[str, str]]:
     lines = (value for name, value in request.headers if name == "cookie")
     pairs = (each.strip().partition("=") for line in lines for each in line.split(";"))
     return [(name, value) for name, _, value in pairs]
+
+
+def _keys(exchanges: Sequence[Exchange]) -> list[str]:
+    """Return the values of the headers and query fields named like a key, once for each route."""
+    found = {
+        (each.request.method, each.request.target.partition("?")[0], value)
+        for each in exchanges
+        for name, value in (
+            *each.request.headers,
+            *parse_qsl(each.request.target.partition("?")[2]),
+        )
+        if name.lower().endswith("key")
+    }
+    return [value for *_, value in found]
 
 
 def _passwords(request: SentRequest) -> set[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections import Counter
 from collections.abc import Iterable
 
 from planc.scaffold.learning.steps import Credential
@@ -15,24 +16,28 @@ SECRET = re.compile(
     PASSWORD.pattern + r"|secret|token|api[_-]?key|credential|jwt|session|csrf|xsrf|nonce"
     r"|auth(?!or(?!iz))|signature|(access|private|admin|master)[_-]?key"
 )
-LOGIN = re.compile(r"(?i)log[_-]?in|sign[_-]?in|/authorize")
+_AMBIGUOUS = re.compile(r"(?i)(?!.*(token|key|secret|pass)).*(session|signature|auth)")
+"""Names that are also those of ordinary texts, such as the title of a session."""
 _WEB_TOKEN = re.compile(r"eyJ[\w-]+\.[\w-]+\.[\w-]*")
 LONG = 8
 """A shorter secret, such as `admin`, may equal an ordinary value by accident."""
 
 
 class Credentials:
-    """`cookies` are the values of all cookies in a recording."""
+    """`cookies` are the values of all cookies in a recording, and `keys` those of its keys."""
 
-    def __init__(self, cookies: Iterable[str]) -> None:
+    def __init__(self, cookies: Iterable[str], keys: Iterable[str]) -> None:
         self.found: dict[str, Credential] = {}
-        self._cookies = {each for each in cookies if len(each) >= 2 * LONG}
+        # A key that goes to several routes is no key of one request or of one record.
+        shared = (each for each, count in Counter(keys).items() if count > 1)
+        self._known = {each for each in (*cookies, *shared) if len(each) >= 2 * LONG}
 
     def is_secret(self, name: str, value: object) -> bool:
         if not isinstance(value, str) or value.lower() in ("", "on", "true", "false", "0", "1"):
             return False
-        is_known = value in self._cookies or (len(value) >= LONG and value in self.found)
-        return is_known or bool(SECRET.search(name) or _WEB_TOKEN.search(value))
+        is_known = value in self._known or (len(value) >= LONG and value in self.found)
+        is_text = _AMBIGUOUS.match(name) and re.fullmatch(r"[^\W\d]+( \w+)+", value)
+        return is_known or bool((SECRET.search(name) and not is_text) or _WEB_TOKEN.search(value))
 
     def credential(self, name: str, value: str) -> Credential:
         if value not in self.found:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from planc.scaffold.stores.tables import singular
+
 ID = re.compile(r"(?i:_?(id|pk|uuid|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?")
 VERBS = {
     **dict.fromkeys(("new", "add", "create"), "create"),
@@ -18,13 +20,6 @@ _ID_SUFFIX = re.compile(r"_?(id|pk|uuid|key|slug)s?$")
 def snake_case(text: str) -> str:
     words = re.sub(r"([a-z0-9])([A-Z])", r"\1_\2", text).lower()
     return "_".join(re.findall("[a-z][a-z0-9]*", words))
-
-
-def singular(word: str) -> str:
-    for plural, end in (("ies", "y"), ("sses", "ss"), ("xes", "x"), ("ches", "ch")):
-        if word.endswith(plural):
-            return word.removesuffix(plural) + end
-    return word if word.endswith(("ss", "us")) else word.removesuffix("s")
 
 
 def field_noun(name: str) -> str:

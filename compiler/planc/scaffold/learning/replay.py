@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -10,7 +11,7 @@ from typing import Any
 from urllib.parse import quote, unquote, urlsplit
 
 from planc.scaffold.learning.bodies import CONTENT_TYPES, encoded
-from planc.scaffold.learning.credentials import LOGIN, MADE_UP
+from planc.scaffold.learning.credentials import MADE_UP
 from planc.scaffold.learning.offers import Page
 from planc.scaffold.learning.steps import (
     Base64,
@@ -25,11 +26,12 @@ from planc.scaffold.learning.steps import (
     Unique,
 )
 from planc.scaffold.recording.exchanges import GRPC, Answer, Door, SentRequest
-from planc.scaffold.request_templates import DIGITS, DIGITS_BASE, INTEGER, NUMBER
+from planc.scaffold.request_templates import DIGITS, DIGITS_BASE, INTEGER, LOGIN, NUMBER
 
 Send = Callable[[Door, SentRequest], Answer]
 _NUMBERS = range(7_000_000, 9_000_000)
 """They are as long as those of a run, and far from ids, dates and ports."""
+_QUEUED_SECONDS = 0.9
 SUCCESS_FLAGS = ("ok", "success")
 
 
@@ -76,6 +78,8 @@ class Replayer:
     def __init__(self, script: Script, send: Send) -> None:
         self.script, self._send = script, send
         self.session = Visit()
+        self._absent: set[int] = set()
+        """The steps for which waiting did not help."""
         self.used: list[int] = []
         """The numbers of all requests so far."""
         self.sent: dict[int, list[int]] = {}
@@ -95,12 +99,22 @@ class Replayer:
         """Send steps in order, up to the first that does not get its recorded kind of response."""
         for step in (self.script.steps[each] for each in indexes):
             try:
-                page = self.send(visit, step)
+                page = self._awaited(visit, step)
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
             if not is_accepted(step, page):
                 return Refusal(step, page)
         return None
+
+    def _awaited(self, visit: Visit, step: Step) -> Page:
+        """Send a step, and once more if its record may still be in a queue, as a flow waits."""
+        page = self.send(visit, step)
+        may_wait = not step.is_read and step.index not in self._absent
+        if page.status == 404 and may_wait and self.script.subject(step) is not None:
+            time.sleep(_QUEUED_SECONDS)
+            if (page := self.send(visit, step)).status == 404:
+                self._absent.add(step.index)
+        return page
 
     def read(self, visit: Visit, step: Step, query: str = "") -> Page:
         """Send a read without changing the visit. `query` replaces the fields that it has."""

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import re
 
-from planc.scaffold.request_templates import DIGITS, NUMBER
+from planc.scaffold.request_templates import DIGITS, NUMBER, UUID
 
-_UUID = re.compile(r"(?i)([0-9a-f]{8}(-[0-9a-f]{4}){3}-)[0-9a-f]{12}")
 _EMAIL = re.compile(r"([^@\s]+)(@[^@\s]+)")
 _URL = re.compile(r"(https?://[^/?#\s]+)([^?#\s]*)\S*")
 _FILE = re.compile(r"([\w-]+)(\.[a-z]{2,4})")
@@ -17,7 +16,7 @@ _MAX_LENGTH = 32
 
 def shape_of(text: str) -> str | None:
     """Return the template for a text, or None if no variant of it would be valid."""
-    if uuid := _UUID.fullmatch(text):
+    if uuid := UUID.fullmatch(text):
         return uuid[1] + DIGITS
     if _QUANTITY.fullmatch(text):
         return None

@@ -9,9 +9,8 @@ from enum import Enum, auto
 from typing import Any
 
 from planc.scaffold.recording.exchanges import GRPC, Answer, Door
-from planc.scaffold.request_templates import Place, leaves
+from planc.scaffold.request_templates import GRPC_READ, Place, leaves
 
-_GRPC_READ = re.compile(r"\.(Get|List|Read|Find|Search|Query|Check)\w*$")
 _GRAPHQL_READ = re.compile(r"\s*(query\b|\{)")
 
 
@@ -158,7 +157,7 @@ class Step:
     @property
     def is_read(self) -> bool:
         if self.method == GRPC:
-            return bool(_GRPC_READ.search(str(self.path[0])))
+            return bool(GRPC_READ.search(str(self.path[0])))
         return self.method in ("GET", "HEAD") or bool(_GRAPHQL_READ.match(self.graphql))
 
     @property

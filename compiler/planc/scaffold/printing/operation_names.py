@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 
-from planc.scaffold.learning.credentials import LOGIN
-from planc.scaffold.learning.nouns import ID, VERBS, path_noun, path_words, singular, snake_case
+from planc.scaffold.learning.nouns import ID, VERBS, path_noun, path_words, snake_case
 from planc.scaffold.learning.steps import Script, Slot, Step, slots_of
 from planc.scaffold.recording.exchanges import GRPC
+from planc.scaffold.request_templates import LOGIN
+from planc.scaffold.stores.tables import singular
 
 _METHODS = {"POST": "create", "PUT": "update", "PATCH": "update", "DELETE": "delete"}
 _GRAPHQL_FIELD = re.compile(r"\{\s*(\w+)")

@@ -14,13 +14,12 @@ from typing import Any, Protocol
 from urllib.parse import quote, urlencode, urljoin, urlsplit
 
 from planc.scaffold.recording.exchanges import Answer, Door, Exchange, SentRequest, header
-from planc.scaffold.request_templates import Request
+from planc.scaffold.request_templates import LOGIN, Request
 from planc.scaffold.survey.html_pages import Page
 
 TIMEOUT = 10.0
 _MAX_BYTES = 8 * 2**20
 _MAX_REDIRECTS = 5
-_LOGIN = re.compile(r"(?i)log_?in|sign[_-]?in|/authorize")
 _LIMITED = re.compile(r"(?i); *(secure *(;|$)|path=/[^; ])")
 """A cookie that is only for TLS, or for some paths."""
 _PATH_SYNTAX = "/%:@!$&'()*+,;=?"
@@ -99,7 +98,7 @@ class HttpSender:
                 break
             is_own = (target.scheme, target.netloc) == ("http", self.door.host)
             path = target.path + (f"?{target.query}" if target.query else "")
-            if _LOGIN.search(target.path) and not _LOGIN.search(request.path):
+            if LOGIN.search(target.path) and not LOGIN.search(request.path):
                 return Response(401, path=path if is_own else "")
             if not is_own or (answer.status in (301, 302) and method != "GET"):
                 break
