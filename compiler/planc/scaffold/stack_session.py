@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import copy
 import os
 import shutil
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path, PurePath
 
 from planc.config import Config
@@ -14,12 +15,13 @@ from planc.emit.module_renderer import emit
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
-from planc.runner.report_dir import scratch_dir
+from planc.runner.report_dir import LOG, scratch_dir
 from planc.runner.request import RunRequest
 from planc.scaffold import survey_exchange
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.compose.stack import Stack, plan_name
-from planc_vocabulary.system_calls.paths import relative_path
+
+_DRIVERS = ["psycopg", "pymysql", "pymongo"]
 
 
 class NotObserved(Exception):
@@ -37,11 +39,11 @@ class SessionResult:
     """What the scenario has left in the exchanged file."""
     summary: ScenarioSummary | None
     reason: str
-    """Why it did not pass."""
+    """Why it did not pass, if it did not."""
 
     def error(self, stack: Stack) -> NotObserved:
         exits = dict(exits_of(self.summary, stack)) if self.summary else {}
-        return NotObserved(self.reason or "pytest could not run", exits)
+        return NotObserved(self.reason, exits)
 
 
 @dataclass(frozen=True)
@@ -71,8 +73,8 @@ class StackSessions:
             build = Build(EditedInputs(str(root), {path: text}), None, self.config)
             if (model := build.model(path)) is None:
                 raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
-            placed = partial(build.place, relative_path(module, root))
-            module.write_text(emit(model, placed).text, encoding="utf-8")
+            # With its libraries inside, the module needs no other generated one.
+            module.write_text(emit(model).text, encoding="utf-8")
             request = RunRequest(
                 root=root,
                 modules=[module],
@@ -95,10 +97,27 @@ class StackSessions:
             ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file()
         )
         reasons = [each.because for each in result.outcomes] or [result.progress.error]
-        return SessionResult(answer, next(summaries, None), reasons[0] or "")
+        return SessionResult(
+            answer,
+            next(summaries, None),
+            reasons[0] or f"pytest could not run; see {self.reports / LOG}",
+        )
 
     def forget(self) -> None:
         shutil.rmtree(self.reports, ignore_errors=True)
+
+
+@contextmanager
+def naming_drivers(root: Path, config: Config) -> Iterator[Config]:
+    """Yield settings with which a runner's image gets the database drivers that are installed.
+
+    The image has the packages that generated modules name, and no plan exists yet.
+    """
+    with scratch_dir(root / ".planc", "init-") as scratch:
+        Path(scratch, "drivers.py").write_text(repr(_DRIVERS), encoding="utf-8")
+        changed = copy.copy(config)
+        changed.generated = scratch.relative_to(root).as_posix()
+        yield changed
 
 
 def exits_of(summary: ScenarioSummary, stack: Stack) -> Iterator[tuple[str, int | None]]:

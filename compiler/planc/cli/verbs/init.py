@@ -277,12 +277,12 @@ def _observe(
     from planc.cli.output.progress import NoticeDisplay
     from planc.project.host_capabilities import missing_on_engine
     from planc.scaffold.project_files import observe_project
-    from planc.scaffold.stack_session import NotObserved, StackSessions
+    from planc.scaffold.stack_session import NotObserved, StackSessions, naming_drivers
 
     missing = missing_on_engine(given.allow_remote_engine)
     sessions = StackSessions(root, project.config, NoticeDisplay())
     try:
-        with place.sessions(root, project.config):
+        with naming_drivers(root, project.config) as config, place.sessions(root, config):
             observe_project(sessions, project, missing, recorder, partial(print, flush=True))
     except UsageError as error:
         if given.record is not None:
