@@ -160,7 +160,11 @@ class IncidentScenarios:
         yield from ("}", "")
         if self._has_checks:
             yield "# Nothing that was acknowledged is lost, repeated or undone."
-            yield from (f"fault {self._checks} {{", *exercise.waits, *_together(exercise.checks))
+            yield from (
+                f"fault {self._checks} {{",
+                *_together(exercise.waits),
+                *_together(exercise.checks),
+            )
             if exercise.gaps:
                 yield "# `planc init` did not see the following, so a run is inconclusive."
                 yield "# Fix that and generate the plan again, or delete a line to accept its gap."
@@ -177,7 +181,7 @@ class IncidentScenarios:
         yield from ('scenario "the plan passes without faults" {', "stress off")
         yield from (*self._set_up_steps(), *self._probes())
         yield from [f"run {self._load} for {_TRIAL_LOAD}"] if self._load else ()
-        yield from (*exercise.waits, *_together(exercise.checks), "}")
+        yield from (*_together(exercise.waits), *_together(exercise.checks), "}")
 
     @property
     def _has_checks(self) -> bool:
