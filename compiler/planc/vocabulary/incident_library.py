@@ -130,6 +130,7 @@ OF_DEPENDENCIES = (
     ),
     LibraryFault("stall", incidents.STALL, "a retry after a timeout, or a drained pool"),
     LibraryFault("slow_links", incidents.SLOW, "a timeout that is too short"),
+    LibraryFault("lost_commits", incidents.LOST_COMMITS, "an answer just before the commit"),
     LibraryFault("lost_replies", incidents.LOST_REPLIES, "a retry without a key"),
     LibraryFault(
         "lost_requests", incidents.RESET, "a lost message, such as the invalidation of a cache"

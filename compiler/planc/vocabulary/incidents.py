@@ -69,6 +69,12 @@ RESET = Incident(
     "resets its connections", _DEPENDENCY, (Blow(("isolate",), 2000), Blow(("cut",), at=1000))
 )
 """The reset discards the messages that the isolation has held back."""
+LOST_COMMITS = Incident(
+    "resets its connections while it is slow",
+    _DEPENDENCY,
+    (Blow(("slow",), 7600, delay=80), *(Blow(("cut",), at=1500 * n) for n in range(1, 6))),
+)
+"""The delay keeps each commit on its way for long enough that some of the resets lose one."""
 LOST_REPLIES = Incident(
     "loses its replies", _DEPENDENCY, (Blow(("partition_one_way",), 1200), Blow(("cut",), at=1000))
 )
