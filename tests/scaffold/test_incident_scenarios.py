@@ -25,6 +25,7 @@ from planc.hunt.trial_executor import compile_plan
 from planc.hunt.trial_generator import TrialGenerator
 from planc.project.project import Project
 from planc.scaffold.incident_scenarios import Exercise, IncidentScenarios
+from planc.scaffold.printing.draft import ListedWrite
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_names import StackNames
 from planc.vocabulary.faults import FAULTS
@@ -72,8 +73,10 @@ EXERCISE = Exercise(
     reached=frozenset({"web", "db", "cache"}),
 )
 IDLE = Exercise((), (), (), (), (), (), 0, frozenset(), frozenset())
+LISTED = ListedWrite("call shop.create(n) on WEB", "call shop.items() on WEB", frozenset({"redis"}))
 SHAPES: dict[str, dict[str, Any]] = {
     "usual": {},
+    "a cached list": {"exercise": replace(EXERCISE, listed=[LISTED]), "links": [("web", "redis")]},
     "one service": {"links": []},
     "without load": {"exercise": IDLE, "is_observed": False},
     "with a gap": {"exercise": replace(EXERCISE, gaps=['expect reached "a write"'])},
@@ -183,3 +186,13 @@ def test_a_failure_point_checks_its_operation_but_no_record_that_a_flow_has_chan
     found = next(each for each in subjects_of([hunted(tmp_path)], ()) if each.name == subject)
     text = compiled(tmp_path, Scripts(found, None).loop(None, 1, 0))
     assert re.findall(r"every acknowledged shop\.(.*) by n", text) == checks
+
+
+def test_a_list_is_checked_without_load_only_if_it_reaches_a_cache(tmp_path: Path) -> None:
+    text, _ = write(tmp_path, **SHAPES["a cached list"])
+    assert re.search(
+        r"(?s)in \[redis\].*stop target.*call shop.create\(n\).*value == 1.*  run ", text
+    )
+
+    text, _ = write(tmp_path, replace(EXERCISE, listed=[LISTED]))
+    assert "stop target" not in text

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from planc.scaffold.api_discovery import is_database
+from planc.scaffold.printing.draft import ListedWrite
 from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_names import StackNames
 from planc.vocabulary import incident_library as library
@@ -19,7 +20,9 @@ MAX_TARGETS, MAX_DEPENDENCIES = 10, 4
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MAX_OUTAGE = 20
 _TRIAL_LOAD = "4s"
-_READY_PER_LINE = 8
+_RECONNECT = "3s"
+"""Until a caller has reconnected, it reads past its cache."""
+_READY_PER_LINE, _MAX_LISTED = 8, 2
 _DEFAULT_TIMEOUT, _SECONDS_PER_INCIDENT, _FINAL_SECONDS = 600, 10, 120
 
 
@@ -46,6 +49,7 @@ class Exercise:
     """Those that receive packets during any request."""
     first: Sequence[str] = ()
     """The conditions that are checked one by one after the set-up."""
+    listed: Sequence[ListedWrite] = ()
 
 
 class IncidentScenarios:
@@ -222,7 +226,21 @@ class IncidentScenarios:
         loops = [(fault, some) for fault, some in self._loops if not self._lacks(fault)]
         steps = [self._for_each(fault, some) for fault, some in loops]
         count = sum(len(some) for _, some in loops)
-        yield from self._scenario("services go down and come back", count, (), steps)
+        title = "services go down and come back"
+        yield from self._scenario(title, count, (), steps, [*self._missed_writes()])
+
+    def _missed_writes(self) -> Iterator[str]:
+        """Under load, the next write would repair a cached list before any check could see it."""
+        target, within = self._service, f"within {self._patience}"
+        for each in self._exercise.listed[:_MAX_LISTED]:
+            if caches := [e for e in self._callers if e in each.services and self._is_store(e)]:
+                yield "# A list must show a write that its cache has missed."
+                yield f"for {target} in [{self._names.groups(caches)}] {{"
+                yield from ("let n = unique_number()", each.count, f"stop {target}")
+                yield from (f"let sent = {each.write}", f"start {target}")
+                yield from (f"wait until ready({target}) {within}", f"wait {_RECONNECT}")
+                check = f"eventually {within} {each.count} has value == 1"
+                yield from (f'when sent.outcome == "ok" {{ {check} }}', f"{self._recovery}()", "}")
 
     def _for_each(self, fault: LibraryFault, services: Sequence[str]) -> list[str]:
         name, groups = self._name_of(fault), self._names.groups(services)
@@ -247,7 +265,12 @@ class IncidentScenarios:
         return [f"run {self._load} {{", *(steps if is_one else ["at 0s {", *steps, "}"]), "}"]
 
     def _scenario(
-        self, title: str, incidents: int, table: Sequence[str], loops: Sequence[Sequence[str]]
+        self,
+        title: str,
+        incidents: int,
+        table: Sequence[str],
+        loops: Sequence[Sequence[str]],
+        idle: Sequence[str] = (),
     ) -> Iterator[str]:
         # A stress run holds operations back until a fault, so no flow would be waiting then.
         yield from (f'scenario "{title}" {{', "stress off")
@@ -258,7 +281,7 @@ class IncidentScenarios:
         yield from table
         yield from [f"{self._set_up}()"] if self._set_up_steps()[1:] else self._set_up_steps()
         yield f"{self._recovery}()"
-        yield from self._under_load(loops)
+        yield from (*idle, *self._under_load(loops))
         yield from [f"{self._checks}()"] if self._has_checks else ()
         yield "}"
 

@@ -48,6 +48,7 @@ class StackPlan:
             writers=frozenset(name for each in facts.writes for name in each.reaches),
             reached=frozenset(facts.reached),
             first=self._texts(Moment.START),
+            listed=draft.listed,
         )
         self.scenarios = IncidentScenarios(stack, facts, names, exercise)
 

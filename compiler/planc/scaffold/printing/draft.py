@@ -97,6 +97,17 @@ class Check:
         return self.write.failed.get(self.claim, "")
 
 
+@dataclass(frozen=True)
+class ListedWrite:
+    """A creation and its list, as calls that take the number `n`."""
+
+    write: str
+    count: str
+    """It returns how often the list has the record."""
+    services: frozenset[str]
+    """Those that the list reaches, except the ones with the write's footprint."""
+
+
 @dataclass
 class Draft:
     uses: list[str] = field(default_factory=list)
@@ -104,6 +115,7 @@ class Draft:
     workloads: list[Workload] = field(default_factory=list)
     set_up: list[str] = field(default_factory=list)
     probes: list[Probe] = field(default_factory=list)
+    listed: list[ListedWrite] = field(default_factory=list)
     checks: list[Check] = field(default_factory=list)
     variables: dict[str, str] = field(default_factory=dict)
     """The variables of the environment that it needs, each with its recorded value."""

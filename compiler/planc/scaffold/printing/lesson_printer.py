@@ -51,6 +51,7 @@ def add_lesson(
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
         loads.setdefault((step.door, is_slow), []).append(share)
+        draft.listed += () if write.failed else probes.listed()
         for probe in probes.probes(is_guessed=is_guessed):
             draft.checks.append(probe) if isinstance(probe, Check) else draft.probes.append(probe)
     for step in reads:

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from planc.scaffold.learning.lessons import Listing, ReadBack, Write
 from planc.scaffold.learning.read_back_lists import is_creation
 from planc.scaffold.printing.check_printer import CheckPrinter
-from planc.scaffold.printing.draft import Check, Moment, Probe
+from planc.scaffold.printing.draft import Check, ListedWrite, Moment, Probe
 from planc.scaffold.printing.flow_values import Value
 from planc.scaffold.printing.operation_names import noun_of
 from planc.scaffold.printing.request_printer import json_field, text_of
@@ -36,14 +36,37 @@ class ProbePrinter:
         """Declare what the load sends for the write, and return its name."""
         return self._load_flow()[0]
 
+    def listed(self) -> Iterator[ListedWrite]:
+        listing = self._write.listing
+        if listing and listing.is_probed and listing.shows_latest and not self._is_change:
+            name, count = self._load_flow()
+            yield ListedWrite(
+                self._client.call(name, ", ".join([*["unique_number()"] * (count - 1), "n"])),
+                self._client.call(self._counter(listing), "n"),
+                self._reach(listing) - self._stores,
+            )
+
+    @property
+    def _stores(self) -> set[str]:
+        return {each.rows.reader.service for each in self._write.footprint.marks}
+
+    def _reach(self, listing: Listing) -> frozenset[str]:
+        return self._session.lesson.reads.get(listing.step.index, frozenset())
+
+    def _may_be_cached(self, listing: Listing) -> bool:
+        """Return whether a list was served by anything but its service and the tables."""
+        return self._reach(listing) != {self._step.door.service, *self._stores}
+
     def probes(self, *, is_guessed: bool) -> Iterator[Check | Probe]:
         """Each write has one, so that every crash has an acknowledged request of it to lose.
 
-        A recorded write with a footprint does without the first list check, to stay short.
+        A recorded write does without the first list check if the list comes from its tables.
         """
         write, lesson, listing = self._write, self._session.lesson, self._write.listing
         listed = ""
-        if listing and listing.is_probed and (is_guessed or not write.footprint.marks):
+        is_wanted = is_guessed or not write.footprint.marks
+        is_wanted |= bool(listing and self._is_change and self._may_be_cached(listing))
+        if listing and listing.is_probed and is_wanted:
             listed = self._call(*self._list_flow(listing))
             verb = "leaves" if listing.is_removed else "reaches"
             claim = f"{verb} {listing.step.label} on a fresh stack"
