@@ -196,3 +196,10 @@ def test_a_list_is_checked_without_load_only_if_it_reaches_a_cache(tmp_path: Pat
 
     text, _ = write(tmp_path, replace(EXERCISE, listed=[LISTED]))
     assert "stop target" not in text
+
+
+def test_only_an_sql_database_crashes(tmp_path: Path) -> None:
+    exercise = replace(EXERCISE, transactional=frozenset({"db"}))
+    text, _ = write(tmp_path, exercise, links=[("web", "db"), ("web", "redis")])
+
+    assert re.search(r"for target in \[db, web\] \{\s+busy_crash", text)

@@ -17,6 +17,7 @@ from tests.scaffold.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 from planc.cli.main import main
 from planc.scaffold.learning import replay, write_trials
 from planc.scaffold.learning.learner import Learner
+from planc.scaffold.learning.offers import Page
 from planc.scaffold.plan_summary import summary_lines
 from planc.scaffold.recording.exchanges import Answer, Door, Exchange, SentRequest
 from planc.scaffold.stack_facts import StackFacts
@@ -278,3 +279,12 @@ def test_a_change_waits_for_a_record_that_a_queue_stores(monkeypatch: pytest.Mon
     basic(person := Person())
 
     assert [each.step.label for each in learned(person.exchanges, shop).facts.writes] == CARDS
+
+
+def test_the_id_and_the_slug_of_a_redirect_are_found_for_other_records() -> None:
+    recorded = Page(Answer(302, (("location", "/topic/5/summer-rota7/"),)))
+    replayed = Page(Answer(302, (("location", "/topic/18/winter-rota/"),)))
+
+    offers = [next(recorded.offers(each, "id", "", ())) for each in ("5", "summer-rota7")]
+
+    assert [replayed.read(each.source, {}) for each in offers] == ["18", "winter-rota"]

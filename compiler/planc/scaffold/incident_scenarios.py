@@ -50,6 +50,8 @@ class Exercise:
     first: Sequence[str] = ()
     """The conditions that are checked one by one after the set-up."""
     listed: Sequence[ListedWrite] = ()
+    transactional: frozenset[str] = frozenset()
+    """The SQL databases with a footprint. Other stores may lose a write in a crash by default."""
 
 
 class IncidentScenarios:
@@ -75,7 +77,7 @@ class IncidentScenarios:
             ),
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
-        self._crashed = [each for each in self._targets if each in self._own]
+        self._crashed = [e for e in self._targets if e in self._own or e in exercise.transactional]
         # A long outage and a new container both include a graceful restart.
         others = [each for each in self._targets if each not in self._callers]
         replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]

@@ -49,6 +49,7 @@ class StackPlan:
             reached=frozenset(facts.reached),
             first=self._texts(Moment.START),
             listed=draft.listed,
+            transactional=frozenset(each.service for each in readers.used if not each.use),
         )
         self.scenarios = IncidentScenarios(stack, facts, names, exercise)
 

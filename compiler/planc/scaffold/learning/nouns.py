@@ -9,7 +9,7 @@ from planc.scaffold.stores.tables import singular
 
 ID = re.compile(r"(?i:_?(id|pk|uuid|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?")
 VERBS = {
-    **dict.fromkeys(("new", "add", "create"), "create"),
+    **dict.fromkeys(("new", "add", "create", "publish", "submit"), "create"),
     **dict.fromkeys(("edit", "update", "save", "change"), "update"),
     **dict.fromkeys(("delete", "remove", "destroy"), "delete"),
     **dict.fromkeys(("view", "show", "get", "list", "all"), "get"),

@@ -30,7 +30,8 @@ _MAX_OCCURRENCES = 20
 _TOKEN = 10
 """The least length of a value that needs no other evidence than its presence in a page."""
 _CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
-_SUFFIX = re.compile(r"/[a-z_-]+")
+_SUFFIX = re.compile(r"/[a-z_]+(?![\w-])")
+"""An action after an id, such as `/edit`. A slug differs between records."""
 
 
 @dataclass(frozen=True)
@@ -218,7 +219,8 @@ def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
 
 
 def _escaped(text: str) -> str:
-    return re.sub(r"([()])", r"\\\1", text)
+    """Return the pattern for what precedes a value, which may be the id of its record."""
+    return re.sub(r"/\d+/", r"/\\d+/", re.sub(r"([()])", r"\\\1", text))
 
 
 def _names_near(text: str, value: str) -> list[str]:

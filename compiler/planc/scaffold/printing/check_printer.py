@@ -30,6 +30,10 @@ class Readers:
         self._names, self._draft = names, draft
         self._clients: dict[Reader, Client] = {}
 
+    @property
+    def used(self) -> list[Reader]:
+        return list(self._clients)
+
     def call(self, query: Query, argument: str = "") -> str:
         """Declare a query, and return its call. `argument` is the value of its parameter `n`."""
         reader = query.reader
