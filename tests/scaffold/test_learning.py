@@ -288,3 +288,28 @@ def test_the_id_and_the_slug_of_a_redirect_are_found_for_other_records() -> None
     offers = [next(recorded.offers(each, "id", "", ())) for each in ("5", "summer-rota7")]
 
     assert [replayed.read(each.source, {}) for each in offers] == ["18", "winter-rota"]
+
+
+def test_one_record_of_a_write_is_unread_when_its_footprint_is_taken(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Otherwise the rows that a read adds, such as those of visits, would seem to be the write's."""
+    viewed, unread = set(), []
+
+    class Counting(Shop):
+        def api(self, method, path, headers, body):
+            viewed.update([path.replace("1/boards", "board")] * (method == "GET"))
+            return super().api(method, path, headers, body)
+
+    shop, snapshot = Counting(), SystemStores.snapshot
+
+    def watched(stores, numbers):
+        unread.append(sorted(shop.rows.keys() - viewed))
+        return snapshot(stores, numbers)
+
+    monkeypatch.setattr(SystemStores, "snapshot", watched)
+    basic(person := Person())
+    learned(person.exchanges[:2], shop)
+
+    # Four replays have fitted the write and measured it, and the fifth is the first trial.
+    assert "board/5" in unread[-1]

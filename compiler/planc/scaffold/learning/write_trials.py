@@ -102,7 +102,9 @@ class WriteTrials:
             (e.step, f"{e.refusal} when repeated") for e in self._trials if e not in trials
         )
         busy = self._settle(lambda: self._look(trials), self._quiet)
-        if any(map(self._is_pending, trials)) and not busy:
+        # A read may write too, as to a table of visits. The first replay stays unread until the
+        # snapshot, so that such rows differ between the replays.
+        if any(self._is_pending(each, replay=-1) for each in trials) and not busy:
             busy = self._settle(
                 lambda: self._look(trials), _PENDING_SECONDS - self._quiet, self._quiet
             )
@@ -129,8 +131,8 @@ class WriteTrials:
         # The last change is seen up to two polls after it has happened.
         self.job_seconds = max(busy - 2 * _POLL_SECONDS, _POLL_SECONDS / 10) / late if late else 0.0
 
-    def _is_pending(self, trial: _Trial) -> bool:
-        visit = trial.done[0]
+    def _is_pending(self, trial: _Trial, replay: int = 0) -> bool:
+        visit = trial.done[replay]
         return any(e.is_pending(visit) for e in trial.reads if trial.step.index in e.read.needs)
 
     def _look(self, trials: Sequence[_Trial]) -> object:
