@@ -293,7 +293,7 @@ def test_the_id_and_the_slug_of_a_redirect_are_found_for_other_records() -> None
 def test_one_record_of_a_write_is_unread_when_its_footprint_is_taken(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Otherwise the rows that a read adds, such as those of visits, would seem to be the write's."""
+    """Otherwise the rows that a read adds, such as visits, would seem to be the write's."""
     viewed, unread = set(), []
 
     class Counting(Shop):
