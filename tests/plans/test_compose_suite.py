@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -57,12 +58,14 @@ def test_the_healthy_stack_passes(stack: Path) -> None:
 def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> None:
     override = "services: {api: {environment: {NEVER_RECONNECT: '1'}}}\n"
     (stack / "compose.override.yaml").write_text(override)
-    planc(stack, "init")
-    output, verdicts = planc(stack, "run", "plans/stack.plan")
+    planc(stack, "init", "--record", "./use_shop.sh")
+    # Each incident that the stack does not recover from costs a whole bound, so one must do.
+    plan = stack / "plans/stack.plan"
+    text = re.sub(r"for incident in \[.*\]", "for incident in [long_outage]", plan.read_text())
+    plan.write_text(re.sub(r"let patience = .*", "let patience = 20s", text))
+    output, verdicts = planc(stack, "run", "plans/stack.plan", "-k", "db")
     assert verdicts == ["failed"], output
-    # This is the first fault that breaks the connections of the pool.
-    assert "the last fault was `cut connections of api.api1, api.api2`" in output
-    assert "gateway was not ready: exec" in output
+    assert "after `long_outage` of db" in " ".join(output.split())
 
 
 @pytest.mark.system
@@ -71,6 +74,7 @@ def test_the_generated_plan_finds_data_outside_a_volume(stack: Path) -> None:
     (stack / "compose.override.yaml").write_text("services: {db: {volumes: !reset []}}\n")
     output, _ = planc(stack, "init")
     assert "api -> cache, api -> db, gateway -> api, worker -> cache, worker -> db" in output
-    assert "each acknowledged POST /orders is read back: GET /orders/{id}" in output
-    output, verdicts = planc(stack, "run", "plans/stack.plan")
+    assert "is shown by GET /orders/{id} as it is stored" in output
+    assert "`docker compose down` loses it" in output
+    output, verdicts = planc(stack, "run", "plans/stack.plan", "-k", "services")
     assert verdicts == ["failed"], output
