@@ -1,6 +1,6 @@
 """Recordings of a person's or a command's requests to a stack in a test network.
 
-A recording holds passwords, so it is never written to a file.
+A recording holds passwords, so this module writes it to no file.
 """
 
 from __future__ import annotations

@@ -53,10 +53,6 @@ class Snapshot:
     def __contains__(self, row: Row) -> bool:
         return row.identity in self._by_identity
 
-    def version_of(self, row: Row) -> Row | None:
-        """Return the row with the same key."""
-        return self._by_identity.get(row.identity)
-
     def rows_with(self, number: int) -> list[Row]:
         if number not in self._with:
             text = str(number)
