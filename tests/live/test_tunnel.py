@@ -14,6 +14,11 @@ from planc_runtime.remote.channel_relay import ChannelRelay
 from planc_runtime.remote.tunnel import Tunnel
 
 
+def run(work):
+    with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+        runner.run(work)
+
+
 @asynccontextmanager
 async def tunnels():
     """Yield a function that returns the streams at both ends of a new connection."""
@@ -60,7 +65,7 @@ def test_a_stalled_connection_blocks_no_other_and_each_direction_closes_alone():
                 assert await reader.read() == b"text"
             assert await stalled.read() == data
 
-    asyncio.run(main())
+    run(main())
 
 
 def test_a_reset_stays_a_reset():
@@ -73,4 +78,18 @@ def test_a_reset_stays_a_reset():
             with pytest.raises(ConnectionResetError):
                 await reader.read()
 
-    asyncio.run(main())
+    run(main())
+
+
+def test_a_request_counts_although_its_connection_was_reset_meanwhile():
+    async def main():
+        own, other = socket.socketpair()
+        tunnel, requests = await Tunnel.over(own), []
+        tunnel.on_data = lambda: requests.append("seen")
+        with other:
+            other.sendall(protocol.encode("data", b"GET", stream=1) + protocol.encode("leave"))
+            assert (await tunnel.receive()).kind == "leave"
+        await tunnel.close()
+        assert requests == ["seen"]
+
+    run(main())

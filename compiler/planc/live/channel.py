@@ -40,8 +40,12 @@ class Channel:
         self._loop.call_soon_threadsafe(self._poll_refusals)
 
     def send(self, kind: str, **fields: object) -> None:
-        self._loop.call_soon_threadsafe(self._report_refusals)
-        self._loop.call_soon_threadsafe(partial(self._tunnel.send, kind, **fields))
+        """Send a message after all that clients have done on the forwarded ports so far.
+
+        The cluster credits a request to a fault by this order. A client need not wait for this
+        thread: the kernel completes its connection, takes its data, and may hold an end of file.
+        """
+        self._loop.call_soon_threadsafe(self._send_after_traffic, kind, fields)
 
     def forward(self, host: str, port: int) -> int:
         """Return the port on loopback that leads to a port of a node."""
@@ -63,6 +67,14 @@ class Channel:
 
     def _call(self, work: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
+
+    def _send_after_traffic(self, kind: str, fields: dict[str, object]) -> None:
+        self._report_refusals()
+        for port in self._ports.values():
+            port.accept_waiting()
+        # The new connections attach their sockets in the next turn, before these calls.
+        self._loop.call_soon(self._tunnel.flush)
+        self._loop.call_soon(partial(self._tunnel.send, kind, **fields))
 
     async def _read(self) -> None:
         try:

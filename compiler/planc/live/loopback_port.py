@@ -23,7 +23,7 @@ class LoopbackPort:
     def follow(self, *, is_up: bool) -> None:
         if is_up and not self.is_listening:
             self._socket.listen(socket.SOMAXCONN)
-            asyncio.get_running_loop().add_reader(self._socket, self._accept)
+            asyncio.get_running_loop().add_reader(self._socket, self.accept_waiting)
         elif self.is_listening and not is_up:
             self.close()
             self._socket = _bound(self.number)
@@ -33,11 +33,14 @@ class LoopbackPort:
         asyncio.get_running_loop().remove_reader(self._socket)
         self._socket.close()
 
-    def _accept(self) -> None:
-        with suppress(OSError):  # The client has given up.
-            peer, _ = self._socket.accept()
-            peer.setblocking(False)
-            self._on_connection(peer)
+    def accept_waiting(self) -> None:
+        """Accept the connections that the kernel has already established."""
+        with suppress(OSError):  # None is left, or the port is closed.
+            for _ in range(socket.SOMAXCONN):
+                with suppress(ConnectionError):  # The client has given up.
+                    peer = self._socket.accept()[0]
+                    peer.setblocking(False)
+                    self._on_connection(peer)
 
 
 def _bound(port: int) -> socket.socket:

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
 from planc_runtime.remote import protocol
-from planc_runtime.remote.tunnel import CHUNK
+from planc_runtime.remote.outflow import CHUNK
 
 
 class ChannelRelay:

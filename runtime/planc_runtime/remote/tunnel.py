@@ -18,14 +18,13 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import IntEnum
+from functools import partial
 from typing import TypedDict
 
 from planc_runtime.remote import protocol
+from planc_runtime.remote.outflow import Outflow
 
-CHUNK = 64 * 1024
 MESSAGE_LIMIT = 2**26
-_WINDOW = 16
-"""The unacknowledged chunks of a connection. One that stalls must not block the others."""
 _SYN_TIMEOUT = 1.0
 _LAST_DATA_TIMEOUT = 1.0
 _NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
@@ -57,7 +56,8 @@ class HeldNode(TypedDict):
 @dataclass
 class _Stream:
     inbox: asyncio.Queue[protocol.Message] = field(default_factory=asyncio.Queue)
-    window: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_WINDOW))
+    outflow: Outflow | None = None
+    """None until the socket is connected."""
     has_ended: bool = False
     """Whether the other side has sent all that it will."""
     awaits_answer: bool = False
@@ -65,7 +65,7 @@ class _Stream:
 
 
 class Tunnel:
-    """One end of the channel."""
+    """One end of the channel. It needs a loop that has `add_reader`."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
@@ -85,17 +85,23 @@ class Tunnel:
     async def receive(self) -> protocol.Message | None:
         """Return the next message that belongs to no connection, or None at the end."""
         while (message := await protocol.receive(self._reader)) and "stream" in message.fields:
+            if message.kind == "data":  # Even if it has crossed the reset of its connection.
+                self.on_data()
             if (stream := self._streams.get(message.fields["stream"])) is None:
                 continue
-            if message.kind == "ack":
-                stream.window.release()
-            else:
+            if message.kind != "ack":
                 stream.has_ended = message.kind != "data"
+                stream.awaits_answer |= message.kind == "data"
                 stream.inbox.put_nowait(message)
-            if message.kind == "data":
-                stream.awaits_answer = True
-                self.on_data()
+            elif stream.outflow is not None:
+                stream.outflow.acknowledge()
         return message
+
+    def flush(self) -> None:
+        """Send what the sockets have received, so that the next message cannot overtake it."""
+        for stream in self._streams.values():
+            if stream.outflow is not None:
+                stream.outflow.flush()
 
     def connections(self) -> dict[int, bool]:
         """Return whether the other side awaits an answer, for each connection that it has open."""
@@ -134,10 +140,11 @@ class Tunnel:
             del self._streams[number]
 
     async def _exchange(self, number: int, stream: _Stream, peer: socket.socket) -> None:
+        stream.outflow = outflow = Outflow(peer, partial(self._pass_on, number, stream))
         try:
             peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             async with asyncio.TaskGroup() as group:
-                reading = group.create_task(self._read(number, stream, peer))
+                reading = group.create_task(outflow.wait())
                 writing = group.create_task(self._write(number, stream, peer, reading))
                 await asyncio.wait([writing])
                 # A reset can still follow the end of the data.
@@ -149,14 +156,14 @@ class Tunnel:
             with suppress(OSError):
                 peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
             raise
+        finally:
+            outflow.close()
 
-    async def _read(self, number: int, stream: _Stream, peer: socket.socket) -> None:
-        while data := await asyncio.get_running_loop().sock_recv(peer, CHUNK):
-            await stream.window.acquire()
-            self.send("data", data, stream=number)
+    def _pass_on(self, number: int, stream: _Stream, kind: str, data: bytes) -> None:
+        self.send(kind, data, stream=number)
+        if data:
             stream.awaits_answer = False
             self.on_data()
-        self.send("eof", stream=number)
 
     async def _write(
         self, number: int, stream: _Stream, peer: socket.socket, reading: asyncio.Task[None]
