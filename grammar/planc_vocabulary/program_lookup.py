@@ -6,13 +6,17 @@
 from __future__ import annotations
 
 import glob
+import os
 import re
 import shutil
 import sys
 import sysconfig
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
+
+from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 
 DRIVER_EXTRAS = {
     "aio_pika": "rabbitmq",
@@ -35,19 +39,36 @@ def on_path(name: str, path: str | None = None) -> Path | None:
     return Path(found) if found else None
 
 
-def in_wheel(name: str, wheel: str) -> tuple[Path, str] | None:
+def for_project(name: str, root: Path) -> Path | None:
+    """Return the program that a command in the project's root would run."""
+    from planc_vocabulary.project_environment import search_path
+
+    return on_path(name, search_path(root))
+
+
+def in_wheel(name: str, wheel: str, root: Path | None = None) -> tuple[Path, str] | None:
     """Return the native program that an installed wheel contains, and the wheel's version."""
+    return next((each for each in _wheel_files(name, wheel, root) if _is_elf_binary(each[0])), None)
+
+
+def script_of_wheel(name: str, wheel: str, root: Path) -> Path | None:
+    """Return a program of an installed wheel that is written in Python, such as `uvicorn`."""
+    files = (Path(os.path.normpath(file)) for file, _ in _wheel_files(name, wheel, root))
+    return next((each for each in files if os.access(each, os.X_OK)), None)
+
+
+def _wheel_files(name: str, wheel: str, root: Path | None) -> Iterator[tuple[Path, str]]:
+    """Search planc's environment, and then that of the project at `root`."""
     # This import costs more than the rest of a backend, and few services need it.
     from importlib import metadata
 
-    try:
-        distribution = metadata.distribution(wheel)
-    except metadata.PackageNotFoundError:
-        return None
-    files = (file for file in distribution.files or () if file.name == name)
-    programs = (Path(str(distribution.locate_file(file))) for file in files)
-    found = next(filter(_is_elf_binary, programs), None)
-    return None if found is None else (found, distribution.version)
+    from planc_vocabulary.project_environment import separate, site_packages
+
+    project = root and separate(root)
+    path = [*sys.path, *map(str, site_packages(project) if project else ())]
+    for distribution in metadata.distributions(name=wheel, path=path):
+        for file in (each for each in distribution.files or () if each.name == name):
+            yield Path(str(distribution.locate_file(file))), distribution.version
 
 
 def in_project(name: str, path: str, folders: Iterable[Path]) -> Path | None:
@@ -98,6 +119,28 @@ def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
             break  # A plain module may provide submodules when it is imported, as `os` does.
         found = PathFinder.find_spec(part, list(found.submodule_search_locations))
     return found
+
+
+def command_has_module(name: str, service_folder: str, root: Path) -> bool:
+    """Return whether the project's environment has a module that a service's command needs."""
+    from planc_vocabulary.project_environment import separate
+
+    # A bundled library needs its modules for its clients, which run in planc's environment.
+    return service_folder != BUNDLED_FOLDER and in_environment(name, separate(root))
+
+
+def in_environment(name: str, environment: Path | None) -> bool:
+    """Return whether a virtual environment has a module, perhaps for another version of Python."""
+    from planc_vocabulary.project_environment import site_packages
+
+    top = glob.escape(name.partition(".")[0])
+    folders = site_packages(environment) if environment else []
+    for file in [each for site in folders for each in site.glob("*.pth")]:
+        # An editable installation lists its folder there.
+        with suppress(OSError, ValueError):
+            folders += (file.parent / line for line in file.read_text("utf-8").splitlines() if line)
+    names = (top, f"{top}.*", f"__editable___{top}_*_finder.py")
+    return any(glob.glob(each, root_dir=folder) for folder in folders for each in names)
 
 
 def _installed(top: str) -> ModuleSpec | None:

@@ -210,6 +210,13 @@ class Prerequisites:
         if self._has_image(service):
             return
         lacking = [need for need in service.needs if not self._is_installed(need, folders)]
+        if self.backend != "sim" and service.command is not None:
+            lacking = [
+                need
+                for need in lacking
+                if need.form != "module"
+                or not program_lookup.command_has_module(need.name, service.folder, self.root)
+            ]
         if service.build_command is not None:
             lacking = [need for need in lacking if all(e.form != "path" for e in need.sources)]
         for need in lacking:
@@ -293,15 +300,24 @@ class Prerequisites:
                     fix = 'run it in the project: cwd "{project}"'
                 yield command.span, message, fix
         elif not any("PATH" in dict(service.env) for service in services):
+            from planc_vocabulary.project_environment import search_path
+
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
             binary_dirs = [str(each.parent) for each in found if each is not None]
-            path = os.pathsep.join([*binary_dirs, os.environ.get("PATH", os.defpath)])
+            folders = (self.root, *(each for s in services for each in self._working_folders(s)))
+            searched = (search_path(self.root, each) for each in folders)
+            path = os.pathsep.join([*binary_dirs, *searched])
             if program_lookup.on_path(name, path) is None:
                 yield (
                     command.span,
                     f"the program `{name}` is not on the PATH",
                     f"install it, or {declare_hint}",
                 )
+
+    def _working_folders(self, service: m.Service) -> list[Path]:
+        """Return the folders that a service's `cwd` may name."""
+        cwd = _static_text(service.cwd).removeprefix(f"{_RUNTIME_PLACEHOLDER}/")
+        return [self.root / service.folder / cwd, self.root / cwd] if cwd else []
 
     # --- Python ---------------------------------------------------------------------------------
 
@@ -377,13 +393,16 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
     sources = {source.form: source.name for source in need.sources}
     if need.form != "binary":
         return None
-    if "wheel" in sources and (wheel_paths := program_lookup.in_wheel(need.name, sources["wheel"])):
+    wheel, root = sources.get("wheel"), folders[1]
+    if wheel and (wheel_paths := program_lookup.in_wheel(need.name, wheel, root)):
         return wheel_paths[0]
     if "path" in sources and (
         own := program_lookup.in_project(need.name, sources["path"], folders)
     ):
         return own
-    return program_lookup.on_path(need.name) if "package" in sources else None
+    if "package" in sources and (found := program_lookup.for_project(need.name, root)):
+        return found
+    return program_lookup.script_of_wheel(need.name, wheel, root) if wheel else None
 
 
 def _install_hints(need: m.Need) -> str:

@@ -26,6 +26,7 @@ from planc_runtime.interfaces.node_commands import (
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.undecodable_body import Undecodable
+from planc_vocabulary import project_environment
 
 _CUT_OUTPUT = Undecodable(f"planc keeps only {MAX_OUTPUT >> 20} MiB of a command's output")
 
@@ -85,7 +86,8 @@ async def run(
     Raises NotSent if it cannot be started. Cancellation kills its whole process group.
     """
     prefix = PROGRAM_PREFIX.get()
-    if prefix and shutil.which(argv[0]) is None:
+    env = {**os.environ, **project_environment.variables(Path.cwd(), folder)}
+    if prefix and shutil.which(argv[0], path=env["PATH"]) is None:
         raise NotSent(f"{argv[0]}: {os.strerror(errno.ENOENT)}")
     if transport is not None:
         # The program can be running before the call below returns.
@@ -99,6 +101,7 @@ async def run(
             stderr=asyncio.subprocess.PIPE,
             start_new_session=True,
             cwd=folder,
+            env=env,
         )
     except OSError as error:
         raise NotSent(f"{argv[0]}: {error.strerror}") from error

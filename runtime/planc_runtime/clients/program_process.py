@@ -41,10 +41,10 @@ class ProgramProcess(asyncio.SubprocessProtocol):
         self.violation = ""
         """How it violated the protocol, as the rest of the sentence "its program ..."."""
 
-    async def start(self, argv: tuple[str, ...], folder: Path) -> None:
+    async def start(self, argv: tuple[str, ...], folder: Path, env: dict[str, str]) -> None:
         """Start the program on the host of the current context. Raises OSError or ValueError."""
         await asyncio.get_running_loop().subprocess_exec(
-            lambda: self, *PROGRAM_PREFIX.get(), *argv, cwd=folder, start_new_session=True
+            lambda: self, *PROGRAM_PREFIX.get(), *argv, cwd=folder, env=env, start_new_session=True
         )
 
     def ask(self, number: int, line: bytes) -> asyncio.Future[Message | None]:

@@ -24,6 +24,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary import project_environment
 
 START_TIMEOUT = 60.0
 """Seconds that a program has to become ready."""
@@ -143,12 +144,13 @@ class ProgramTransport:
 
     async def _start(self, process: ProgramProcess, argv: tuple[str, ...], pause: float) -> None:
         name = argv[0] if argv else ""
-        if shutil.which(self._folder / name if os.sep in name else name) is None:
+        env = {**os.environ, **project_environment.variables(Path.cwd(), self._folder)}
+        if shutil.which(self._folder / name if os.sep in name else name, path=env["PATH"]) is None:
             advice = f"install it, or give its path relative to {self._folder}"
             raise self._unusable(f"{name!r} does not exist or is not executable", advice)
         await asyncio.sleep(pause)
         try:
-            await process.start(argv, self._folder)
+            await process.start(argv, self._folder, env)
         except (OSError, ValueError) as error:
             raise self._unusable(f"{name!r} cannot be started: {error}") from None
         try:

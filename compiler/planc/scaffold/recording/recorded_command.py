@@ -13,6 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc.errors import UsageError
+from planc_vocabulary import project_environment
 from planc_vocabulary.system_calls.processes import KILL, signal_group
 
 _GRACE = 5.0
@@ -29,6 +30,7 @@ class RecordedCommand:
 
     def __init__(self, root: Path, text: str) -> None:
         self._root = root
+        self._env = {**os.environ, **project_environment.variables(root)}
         try:
             self._words = shlex.split(text)
         except ValueError as error:
@@ -46,7 +48,7 @@ class RecordedCommand:
         # Its arguments may hold a password, so messages show only the program.
         self.name = self._words[0]
         path = os.path.join(root, self.name) if os.path.dirname(self.name) else self.name
-        if (program := shutil.which(path)) is None:
+        if (program := shutil.which(path, path=self._env["PATH"])) is None:
             is_file = (root / self.name).is_file()
             raise UsageError(
                 f"the command `{self.name}` " + ("cannot run" if is_file else "was not found"),
@@ -69,7 +71,7 @@ class RecordedCommand:
             process = subprocess.Popen(
                 [self._program, *arguments],
                 cwd=self._root,
-                env={**os.environ, **addresses, "no_proxy": direct, "NO_PROXY": direct},
+                env={**self._env, **addresses, "no_proxy": direct, "NO_PROXY": direct},
                 stdin=subprocess.DEVNULL,
                 process_group=0,
             )

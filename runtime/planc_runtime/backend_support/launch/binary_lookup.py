@@ -31,9 +31,9 @@ def find_binary(name: str, wheel: str | None = None, path: str | None = None) ->
     return program_lookup.on_path(name, path)
 
 
-def in_wheel(name: str, wheel: str) -> Path | None:
+def in_wheel(name: str, wheel: str, root: Path | None = None) -> Path | None:
     """Return the program from an installed wheel, or None if the wheel does not contain it."""
-    if (found := program_lookup.in_wheel(name, wheel)) is None:
+    if (found := program_lookup.in_wheel(name, wheel, root)) is None:
         return None
     program, version = found
     if os.access(program, os.X_OK):

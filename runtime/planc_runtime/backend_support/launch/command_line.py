@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import sys
+import sysconfig
 from collections.abc import Mapping
 from pathlib import Path
 
 from planc_runtime.backend_support.launch import binary_lookup, node_coverage
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, Placement
+from planc_vocabulary import project_environment
 
 _ROOT = Path(__file__).resolve().parents[3]
 
@@ -20,7 +22,7 @@ def command(launch: Launch, placement: Placement) -> list[str]:
     Raises CannotRun with the program's name if it does not exist.
     """
     if launch.argv:
-        env = {**os.environ, **launch.env}
+        env = {**os.environ, **launch.env, **_search_variables(launch)}
         whose = f" of node {placement.name!r}"
         name, *arguments = launch.argv
         folder = launch.cwd if launch.cwd and (launch.cwd / name).exists() else placement.data
@@ -47,14 +49,14 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
     Pytest's variables are removed, because many programs behave differently under test.
     """
     parent_env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
-    env = {**parent_env, **launch.env}
+    env = {**parent_env, **launch.env, **_search_variables(launch)}
     env.setdefault("PYTHONUNBUFFERED", "1")
-    if launch.programs and "PATH" not in launch.env:
-        env["PATH"] = os.pathsep.join([*map(str, launch.programs), env.get("PATH", os.defpath)])
     path = [str(folder) for folder in launch.path]
     if launch.entry:
         env["PLANC_NODE"] = launch.info.to_json()
-        path.append(str(_ROOT))
+        # The project's Python would take planc's packages for its own.
+        if project_environment.separate(Path.cwd(), launch.cwd, env) is None:
+            path.append(str(_ROOT))
     if launch.coverage:
         node_coverage.measure(env, launch, directory)
         path.insert(0, str(node_coverage.STARTUP))
@@ -62,6 +64,19 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
         inherited = [env["PYTHONPATH"]] if env.get("PYTHONPATH") else []
         env["PYTHONPATH"] = os.pathsep.join(path + inherited)
     return env
+
+
+def _search_variables(launch: Launch) -> dict[str, str]:
+    """Put a node's declared programs, and then the project's, before those of this host."""
+    if "PATH" in launch.env:
+        return {}
+    # planc's own Python lies beside the programs of its wheels, and must not hide the project's.
+    own = [each for each in launch.programs if each == Path(sysconfig.get_path("scripts"))]
+    others = [each for each in launch.programs if each not in own]
+    path = os.pathsep.join([*map(str, own), os.environ.get("PATH", os.defpath)])
+    env = {**os.environ, **launch.env, "PATH": path}
+    found = project_environment.variables(Path.cwd(), launch.cwd, env)
+    return {**found, "PATH": os.pathsep.join([*map(str, others), found["PATH"]])}
 
 
 def find_program(name: str, folder: Path, env: Mapping[str, str], whose: str = "") -> str:

@@ -24,6 +24,7 @@ from planc_runtime.backends.docker.storage.volumes import Volumes
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.node import Launch, Placement
+from planc_vocabulary import project_environment
 
 _BIN_DIRECTORIES = ("bin", "sbin", "shims")
 _LIBRARIES = ("lib", "libexec")
@@ -126,6 +127,10 @@ class SpecBuilder:
             mounted_paths = [launch.cwd] if launch.cwd and is_ours else []
         elif program is not None:
             mounted_paths += [Path.cwd(), *_program_directories(program), *launch.programs]
+            if environment := project_environment.separate(Path.cwd(), launch.cwd):
+                # Its interpreter is a link, often into the user's home folder.
+                python = project_environment.scripts(environment) / "python"
+                mounted_paths += _program_directories(python)
         elif launch.entry:
             mounted_paths += host_image_builder.IMPORT_PATH
         found = {

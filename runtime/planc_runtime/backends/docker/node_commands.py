@@ -29,6 +29,7 @@ from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, NodeState
 from planc_runtime.interfaces.node_commands import CommandResult, NodeCommand, NotStarted
+from planc_vocabulary.project_environment import search_path
 
 _CANNOT_EXECUTE = 126
 """The status of `docker exec` for a program that cannot be started."""
@@ -120,7 +121,7 @@ class ContainerCommands:
         """
         name, program = node.placement.name, command.argv[0]
         lacks = f"the image of {name} cannot execute {program!r}"
-        if shutil.which(command.host_program) is None:
+        if shutil.which(command.host_program, path=search_path(Path.cwd())) is None:
             raise CannotRun(f"{lacks}: {_cause(reason)}")
         if running and not command.probe:
             advice = "add it to the image, or run it on a node without an image"
@@ -166,7 +167,8 @@ class ContainerCommands:
         node = self._nodes.get(name)
         if node is None or node.container is None or node.container.spec.image == self._host_image:
             return None
-        on_host, place = shutil.which(argv[0]) is not None, node.placement
+        on_host = shutil.which(argv[0], path=search_path(Path.cwd())) is not None
+        place = node.placement
         connects = any(
             address in word
             for word in argv[1:]

@@ -19,6 +19,7 @@ from planc_runtime.interfaces.backend import HOST, FaultHandle, HostCommand, Set
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 from planc_runtime.interfaces.node import Node, NodeState, Placement
 from planc_runtime.interfaces.targets import ClusterTarget
+from planc_vocabulary import project_environment
 from planc_vocabulary.faults import HOOKED_FAULTS
 from planc_vocabulary.platform_support import LINUX, host_system
 from planc_vocabulary.server_addresses import Address, parse_address
@@ -98,7 +99,8 @@ class ExternalWorld:
 
     async def exec_command(self, host: str, command: HostCommand) -> _Command:
         """Start a program on this host. The command of a node runs in the project's root."""
-        own = command.launch.env if command.launch else {}
+        launch = command.launch
+        own = {**project_environment.variables(self._root), **launch.env} if launch else {}
         command.output.parent.mkdir(parents=True, exist_ok=True)
         with (
             command.output.open("ab") as output,

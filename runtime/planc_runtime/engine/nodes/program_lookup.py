@@ -45,6 +45,8 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
             choices = list(_flatten([need]))
             if traits_of(world.name).simulated:
                 choices = [choice for choice in choices if isinstance(choice, ModuleNeed)]
+            elif _command_has_module(service, choices, config.root):
+                continue
             if choices and not any(
                 _is_installed(choice, folder, config.root) for choice in choices
             ):
@@ -53,6 +55,15 @@ def check_needs(services: Iterable[Service], config: ScenarioConfig, world: Worl
                 affected_services[service.name] = None
     if missing:
         _raise_missing(missing, list(affected_services), config.root)
+
+
+def _command_has_module(
+    service: Service, choices: Sequence[BinaryNeed | ModuleNeed], root: Path
+) -> bool:
+    modules = (each.name for each in choices if isinstance(each, ModuleNeed))
+    return service.command is not None and any(
+        program_lookup.command_has_module(each, service.folder, root) for each in modules
+    )
 
 
 def _check_not_built(
@@ -129,10 +140,15 @@ def program_of(service: Service, name: str, root: Path) -> str:
 
 def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
     """Return the folders of a service's programs that the PATH would not find."""
+    from planc_vocabulary.project_environment import search_path
+
     names = (need.name for need in _flatten(service.needs) if isinstance(need, BinaryNeed))
     found = {name: program_of(service, name, root) for name in names}
+    path = search_path(root)
     off_path = (
-        location for name, location in found.items() if location not in (name, shutil.which(name))
+        location
+        for name, location in found.items()
+        if location not in (name, shutil.which(name, path=path))
     )
     return tuple(dict.fromkeys(Path(location).absolute().parent for location in off_path))
 
@@ -152,17 +168,18 @@ def _is_installed(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bo
 
 
 def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
-    from planc_runtime.backend_support.launch.binary_lookup import find_binary, in_wheel
+    from planc_runtime.backend_support.launch.binary_lookup import in_wheel
 
-    if need.wheel is not None and (wheel_binary := in_wheel(need.name, need.wheel)):
+    if need.wheel is not None and (wheel_binary := in_wheel(need.name, need.wheel, root)):
         return wheel_binary
     if need.path is not None and (
         project_binary := program_lookup.in_project(need.name, need.path, (folder, root))
     ):
         return project_binary
-    if need.package is not None or (need.wheel is None and need.path is None):
-        return find_binary(need.name)
-    return None
+    searches_path = need.package is not None or (need.wheel is None and need.path is None)
+    if searches_path and (found := program_lookup.for_project(need.name, root)):
+        return found
+    return program_lookup.script_of_wheel(need.name, need.wheel, root) if need.wheel else None
 
 
 def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> str:

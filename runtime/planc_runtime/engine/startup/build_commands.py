@@ -20,7 +20,7 @@ from planc_runtime.errors import BuildFailed
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.scope import Scope
-from planc_vocabulary.program_lookup import on_path
+from planc_vocabulary.program_lookup import for_project
 from planc_vocabulary.system_calls import locks
 
 _RECORDS = Path(".planc", "builds")
@@ -71,7 +71,7 @@ def _arguments(service: Service, subject: str) -> tuple[str, ...]:
 
 def _program(service: Service, name: str, root: Path, subject: str) -> str:
     declared = program_of(service, name, root)
-    if found := root / declared if os.sep in declared else on_path(name):
+    if found := root / declared if os.sep in declared else for_project(name, root):
         return str(found)
     check_installable_needs(service, root)
     fix = _USE_A_SHELL if "=" in name or name == "cd" else "install it where the scenarios run"

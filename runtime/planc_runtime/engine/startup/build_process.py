@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from planc_runtime.engine.monitor.unexpected_exits import describe_exit
 from planc_runtime.plan.excerpts import redacted
+from planc_vocabulary import project_environment
 from planc_vocabulary.text_sanitizer import strip_escapes
 
 _TIMEOUT = 1200
@@ -54,7 +55,7 @@ def _run(argv: Sequence[str], folder: Path, log: int) -> int:
         build = subprocess.Popen(
             argv,
             cwd=folder,
-            env={**env, "PWD": str(folder)},
+            env={**env, **project_environment.variables(folder), "PWD": str(folder)},
             stdin=subprocess.DEVNULL,
             stdout=log,
             stderr=log,

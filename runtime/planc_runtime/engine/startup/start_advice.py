@@ -14,6 +14,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.command_files import PACKAGE_MANAGERS, words_in
 from planc_runtime.interfaces.node import Launch
 from planc_vocabulary.program_lookup import find_module, on_path
+from planc_vocabulary.project_environment import search_path
 
 _PROJECT_FILES = {
     **dict.fromkeys(PACKAGE_MANAGERS, ("package.json",)),
@@ -47,7 +48,8 @@ def start_advice(node: ClusterNode, config: ScenarioConfig) -> str:
 def _fixes(launch: Launch, log: list[str], root: Path, folder: str) -> Iterator[tuple[str, str]]:
     here, argv = launch.cwd or launch.info.data, launch.argv or ()
     for program in argv[:1]:
-        if os.sep not in program and on_path(program, launch.env.get("PATH")) is None:
+        searched = launch.env.get("PATH") or search_path(root, launch.cwd)
+        if os.sep not in program and on_path(program, searched) is None:
             for path in (program, f"bin/{program}"):
                 if os.path.isfile(root / path):
                     line = f'needs binary {program} from path "{path}"'

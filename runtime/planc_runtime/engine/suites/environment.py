@@ -10,6 +10,7 @@ from pathlib import Path
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.session_request import JUNIT_VARIABLE
+from planc_vocabulary import project_environment
 from planc_vocabulary.address_variables import NodeAddress, address_variables
 
 _NOT_INHERITED = re.compile(r"(PYTEST|PLANC|COV_CORE)_\w*|(?i:(https?|all)_proxy)")
@@ -25,6 +26,7 @@ def variables(
 ) -> dict[str, str]:
     """Return what planc and the plan set. The first node is that of the workload."""
     found = {
+        **project_environment.variables(Path.cwd()),
         JUNIT_VARIABLE: str(junit),
         "PYTHONUNBUFFERED": "1",
         # Otherwise `go test` repeats a cached result.

@@ -58,7 +58,7 @@ def test_a_program_on_the_path_does_not_replace_that_of_a_project_path(root: Pat
 
 def test_a_wheel_that_is_installed_wins(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     carried = program(root / "site/server")
-    monkeypatch.setattr(binary_lookup, "in_wheel", lambda name, wheel: carried)
+    monkeypatch.setattr(binary_lookup, "in_wheel", lambda name, wheel, root: carried)
     both = service(wheel="server-dist", package="server")
     assert program_of(both, "server", root) == str(carried)
 
