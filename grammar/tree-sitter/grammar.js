@@ -90,6 +90,7 @@ module.exports = grammar({
       $.setting_user,
       $.setting_setup,
       $.setting_build_command,
+      $.setting_sandbox,
       $.setting_image,
       $.setting_build,
       $.setting_dockerfile,
@@ -129,6 +130,8 @@ module.exports = grammar({
     setting_setup: $ => seq('setup', $.text),
 
     setting_build_command: $ => seq('build', 'command', $.text),
+
+    setting_sandbox: $ => 'sandbox',
 
     setting_image: $ => seq('image', $.text),
 

@@ -20,10 +20,11 @@ from support.ordinary_user import OrdinaryUser
 NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder", "tolerates"}
 CONTAINERS_ONLY = {"compose", "image", "build", "entrypoint", "container", "volumes"}
 """Settings that only `docker` has, so that the backends cannot differ in them."""
+LOCAL_ONLY = {"sandbox"}
 
 
 def test_every_setting_of_a_service_has_a_case() -> None:
-    settings = set(dict(fields(m.Service))) - NOT_SETTINGS - CONTAINERS_ONLY
+    settings = set(dict(fields(m.Service))) - NOT_SETTINGS - CONTAINERS_ONLY - LOCAL_ONLY
     assert plan_suite.covered("setting") == settings, f"add a scenario to {plan_suite.PROJECT}"
 
 

@@ -104,6 +104,7 @@ class _ServiceResolver:
             image=image(body, self.scope, self.pairs("arg", body.settings("arg"))),
             entrypoint=self.text("entrypoint"),
             mortal=body.has_flag("mortal"),
+            sandbox=body.has_flag("sandbox"),
             tolerates=tolerance(body),
             job=job(body, Scope(self.symbol.file)),
             restart=restart_policy(body, Scope(self.symbol.file)),

@@ -313,6 +313,9 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         declared = [", ".join(each.tls) or "none" for each in (old, new)]
         subject = f"the TLS ports of {name}"
         differ.add(DIFFERENT, "service", subject, old, new, texts=(declared[0], declared[1]))
+    if old.sandbox != new.sandbox:
+        was, now = ("on" if each.sandbox else "off" for each in (old, new))
+        differ.add(DIFFERENT, "service", f"`sandbox` of {name}", old, new, texts=(was, now))
     compare_compose_services(differ, old, new)
     compare_readiness(differ, old, new)
     compare_attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")

@@ -99,7 +99,7 @@ class Declarations:
         args += [keyword("stop", self.stop(node.stop))] if node.stop else []
         args += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
         args += self.table("hooks", {hook.name: self.hook(hook) for hook in node.hooks})
-        args += constants({"mortal": node.mortal or None})
+        args += constants({"mortal": node.mortal or None, "sandbox": node.sandbox or None})
         if node.job:
             args.append(keyword("job", planc("job", *durations(within=node.job.within))))
         if policy := node.restart:

@@ -170,6 +170,7 @@ class Service(Declaration):
     image: Image | None = None
     entrypoint: Expression | None = None
     tolerates: Tolerance | None = None
+    sandbox: bool = False
     build_command: Expression | None = None
 
     @property

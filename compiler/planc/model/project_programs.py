@@ -15,4 +15,4 @@ def may_run_project_files(service: Service) -> bool:
         return False
     forms = [e.form for need in service.needs if need.form == "binary" for e in need.sources]
     names_root = any(isinstance(e, Apply) and e.function == "project" for e in walk(service))
-    return not forms or "path" in forms or names_root or service.cwd is not None
+    return not forms or "path" in forms or names_root or service.sandbox or bool(service.cwd)

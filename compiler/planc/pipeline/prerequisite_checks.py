@@ -293,6 +293,8 @@ class Prerequisites:
         elif os.sep in name:
             provided_files = (each for s in services for each, _ in (*s.files, *s.copies))
             is_provided = any(map(Path(name).is_relative_to, provided_files))
+            if services and services[0].sandbox:
+                return
             if starts and not (is_provided or services[0].setup or services[0].cwd):
                 message = f"there is no program `{name}` in the data directory of a node"
                 fix = f"{declare_hint}, and write `{program}` here"

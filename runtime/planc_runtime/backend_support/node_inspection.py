@@ -37,6 +37,8 @@ class Subject(NamedTuple):
     pid: int | None
     volumes: Mapping[str, Path] | None = None
     """The host's path of each mount point. None if the node has this host's file system."""
+    changes: Mapping[str, Path] | None = None
+    """The folder with the new and changed files below each mount point of a sandbox."""
 
 
 class Process(NamedTuple):
@@ -205,7 +207,18 @@ def _mounts(node: Subject) -> dict[str, bool]:
 
 
 def _walk(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
-    """Yield the regular files that a node can write below some folders, without installed code."""
+    """Yield the regular files that a node can write below some folders, without installed code.
+
+    In a sandbox, those that were written anywhere else follow.
+    """
+    found = dict(_walk_folders(node, folders))
+    for point, changes in (node.changes or {}).items():
+        for path, status in _walk_folders(Subject(None, {"/": changes}), ["/"]):
+            found.setdefault(point.rstrip("/") + path, status)
+    yield from found.items()
+
+
+def _walk_folders(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
     mounts = _mounts(node) if node.volumes is not None else {}
     below = [point for point in mounts if _innermost(point, folders) and not _is_system(point)]
     pending = deque(e for e in dict.fromkeys((*folders, *below)) if mounts.get(e, True))
@@ -249,7 +262,7 @@ def _outside(node: Subject, path: str) -> Path | None:
     """Return this host's name of a path without links."""
     if node.volumes is None:
         return Path(path)
-    if node.pid:
+    if node.pid and node.changes is None:
         return Path(f"/proc/{node.pid}/root{path}")
     point = _innermost(path, node.volumes)
     return None if point is None else node.volumes[point] / path[len(point) :].lstrip("/")

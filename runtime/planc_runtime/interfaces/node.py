@@ -118,6 +118,15 @@ class StopPolicy:
 
 
 @dataclass(frozen=True, slots=True)
+class Sandbox:
+    """The settings of a node that runs on a copy-on-write view of this host's files."""
+
+    project: Path
+    localhost: Mapping[int, str] = field(default_factory=dict)
+    """The node to which each TCP port of its localhost leads."""
+
+
+@dataclass(frozen=True, slots=True)
 class Launch:
     """The instructions for starting one node. A backend uses `argv` or `entry`, whichever it
     supports.
@@ -154,6 +163,8 @@ class Launch:
     """The user of the service, for backends that change the user themselves."""
     extra_args: tuple[str, ...] = ()
     """Arguments that follow the command of the container or image, if `argv` is None."""
+    sandbox: Sandbox | None = None
+    """It is set only for a world with `HasSandbox`."""
 
 
 class NodeLog(Protocol):

@@ -149,6 +149,8 @@ class Service:
     container: Container | None = None
     compose: ComposeReference | None = None
     """The Compose service that supplies every setting which this one lacks."""
+    sandbox: bool = field(default=False, kw_only=True)
+    """True if its nodes run in the project, on a copy-on-write view of this host's files."""
     default_ready: Ready | None = None
     """The probe of a Compose service if neither it nor its image has a health check."""
     build_command: Any = None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.capability_types import Backend, Mode, Support, exact
+from planc.vocabulary.backends.capability_types import Backend, Mode, Support, exact, impossible
 from planc.vocabulary.backends.local_capabilities import LOCAL
 
 _LOCAL = LOCAL.modes[0].support
@@ -18,6 +18,7 @@ _SUPPORT: dict[str, Support] = {
     ),
     "crash_child": exact("SIGKILL to the oldest child of the container's server"),
     "probe": exact("read from /proc for all processes of the container"),
+    "sandbox": impossible("only a service with an image has files of its own"),
     "throttle_cpu": exact(
         "CPU quota of the container's control group", "the minimum is 1 % of a core"
     ),

@@ -14,23 +14,26 @@ from planc_runtime.interfaces.node import Launch, Placement
 from planc_vocabulary import project_environment
 
 _ROOT = Path(__file__).resolve().parents[3]
+HOST_ROOT = Path("/")
 
 
-def command(launch: Launch, placement: Placement) -> list[str]:
+def command(launch: Launch, placement: Placement, root: Path = HOST_ROOT) -> list[str]:
     """Return the arguments, of which the first is the path of an executable file.
 
-    Raises CannotRun with the program's name if it does not exist.
+    `root` leads to the files that the node sees. Raises CannotRun with the program's name if it
+    does not exist.
     """
     if launch.argv:
         env = {**os.environ, **launch.env, **_search_variables(launch)}
         whose = f" of node {placement.name!r}"
         name, *arguments = launch.argv
-        folder = launch.cwd if launch.cwd and (launch.cwd / name).exists() else placement.data
+        cwd = launch.cwd
+        folder = cwd if cwd and _below(root, cwd / name).exists() else placement.data
         # The files of a launch are written after this.
         copied = (placement.data / each for each, mode in launch.modes.items() if mode & 0o100)
         if os.sep in name and folder / name in copied:
             return [str(folder / name), *arguments]
-        return [find_program(name, folder, env, whose), *arguments]
+        return [find_program(name, folder, env, whose, root), *arguments]
     if launch.entry:
         # -P keeps files in the node's data directory from shadowing modules.
         return [
@@ -51,6 +54,8 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
     parent_env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
     env = {**parent_env, **launch.env, **_search_variables(launch)}
     env.setdefault("PYTHONUNBUFFERED", "1")
+    if launch.sandbox is not None and launch.cwd is not None:
+        env["PWD"] = str(launch.cwd)
     path = [str(folder) for folder in launch.path]
     if launch.entry:
         env["PLANC_NODE"] = launch.info.to_json()
@@ -79,14 +84,20 @@ def _search_variables(launch: Launch) -> dict[str, str]:
     return {**found, "PATH": os.pathsep.join([*map(str, others), found["PATH"]])}
 
 
-def find_program(name: str, folder: Path, env: Mapping[str, str], whose: str = "") -> str:
+def find_program(
+    name: str, folder: Path, env: Mapping[str, str], whose: str = "", root: Path = HOST_ROOT
+) -> str:
     """Resolve a program relative to a directory or on the PATH. `whose` is added to the error."""
     if os.sep in name:
-        found = folder / name
+        found = _below(root, folder / name)
         if found.is_file() and os.access(found, os.X_OK):
-            return str(found)
+            return str(folder / name)
         problem = "cannot be executed" if found.exists() else "does not exist"
         raise CannotRun(f"program {name!r}{whose} {problem}")
     if (program := binary_lookup.find_binary(name, path=env.get("PATH", os.defpath))) is None:
         raise CannotRun(f"program {name!r}{whose} is not on the PATH")
     return str(program)
+
+
+def _below(root: Path, path: Path) -> Path:
+    return path if root == HOST_ROOT else root.joinpath(*path.absolute().parts[1:])

@@ -11,6 +11,7 @@ from planc_runtime.container_engine.description import limits_of
 
 _LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "crash_child", "probe"})
 _QUOTA = "throttle_cpu"
+_OF_LOCAL = "sandbox"
 
 
 def detect(
@@ -18,7 +19,8 @@ def detect(
 ) -> tuple[frozenset[str], dict[str, str]]:
     """Derive the capabilities of a world from its test network and the engine's information."""
     limits = limits_of(engine)
-    reasons = {name: why for name, why in missing.items() if name != _QUOTA}
-    return (
-        _LIFECYCLE | network_capabilities | {_QUOTA, "hang_up"}
-    ) - limits.keys(), reasons | limits
+    reasons = {name: why for name, why in missing.items() if name not in (_QUOTA, _OF_LOCAL)}
+    return (_LIFECYCLE | network_capabilities | {_QUOTA, "hang_up"}) - {
+        *limits,
+        _OF_LOCAL,
+    }, reasons | limits

@@ -9,15 +9,17 @@ import contextlib
 import contextvars
 import itertools
 import time
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager
 from random import Random
 from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
+from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
+from planc_runtime.backend_support.node_inspection import Subject
 from planc_runtime.backends.docker import (
     capabilities,
     host_command_server,
@@ -33,7 +35,6 @@ from planc_runtime.backends.docker.exit_events import ExitWatcher
 from planc_runtime.backends.docker.host_faults import DockerHostFaults
 from planc_runtime.backends.docker.host_image_builder import ensure_image
 from planc_runtime.backends.docker.images.store import ImageStore
-from planc_runtime.backends.docker.inspection_server import InspectionServer
 from planc_runtime.backends.docker.instrumentation import Instrumentation
 from planc_runtime.backends.docker.netns_client import ContainerNetwork, open_network
 from planc_runtime.backends.docker.netns_holder_containers import NetworkHolders
@@ -103,7 +104,7 @@ class DockerWorld(WatchedWorld):
         self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
         self._exit_tasks: set[asyncio.Task[None]] = set()
         self._network: ContainerNetwork | None = None
-        self._inspections = InspectionServer(settings.directory.absolute(), self._nodes)
+        self._inspections = InspectionServer(settings.directory.absolute(), self._inspect)
         self._loop = asyncio.get_running_loop()
         self._began = self._loop.time()
 
@@ -436,6 +437,11 @@ class DockerWorld(WatchedWorld):
                 exit_task = asyncio.ensure_future(node.on_exit(code))
                 self._exit_tasks.add(exit_task)
                 exit_task.add_done_callback(self._exit_tasks.discard)
+
+    async def _inspect(self, name: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
+        node = self._nodes[name]
+        subject = Subject(node.pid, node.volumes())
+        return await node.files.access.in_thread(operation, subject, *arguments)
 
     async def close(self) -> None:
         """Terminate all nodes and remove all containers, in bounded time."""

@@ -20,6 +20,7 @@ from collections.abc import Set
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backend_support import private_socket
 from planc_runtime.backends.docker import host_command_server, node_disk
 from planc_runtime.backends.docker.launcher_server import ContainerInjectors, tree_root
 from planc_runtime.linux.coverage_snapshot import snapshot  # noqa: F401 (a crash must not wait for it)
@@ -45,7 +46,7 @@ class ContainerNetnsServer(NetnsServer):
         self._cpu_meter = CpuWaitMeter()
         self.injectors = ContainerInjectors(selector)
         self._directory = os.path.dirname(names)
-        self._command_listener = host_command_server.listen(self._directory)
+        self._command_listener = private_socket.listen(self._directory, host_command_server.SOCKET)
         selector.register(self._command_listener, selectors.EVENT_READ)
 
     def process_events(self, ready: Set[object]) -> None:

@@ -56,11 +56,13 @@ class CommandLauncher:
         clock: list[State],
         proxy: dict[str, str] | None,
         record_sync: RecordSync | None = None,
+        root: Path = command_line.HOST_ROOT,
     ) -> SupervisedCommand:
         """Start a program on a host. Raises CannotRun if the exec fails.
 
         `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
-        `record_sync` receives each sync of the program before that takes effect.
+        `record_sync` receives each sync of the program before that takes effect. `root` leads to
+        the files that it sees.
         """
         launch, (name, *arguments) = command.launch, command.argv
         if launch is None:
@@ -70,7 +72,7 @@ class CommandLauncher:
             launch = replace(launch, coverage=False)
             env = {**command_line.environment(launch, self._directory), **command.env}
             folder = launch.cwd or launch.info.data
-        program = command_line.find_program(name, folder, env)
+        program = command_line.find_program(name, folder, env, root=root)
         incarnation = await self._control.start(
             f"{host}#command-{next(self._numbers)}",
             [program, *arguments],
@@ -83,6 +85,7 @@ class CommandLauncher:
             proxy=proxy,
             errors=command.errors,
             auxiliary=True,
+            sandbox=launch is not None and launch.sandbox is not None,
         )
         if record_sync is not None:
             relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))

@@ -13,12 +13,12 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from random import Random
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
-from planc_runtime.backend_support.launch import node_coverage
+from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backends.local import pause_fault
 from planc_runtime.backends.local.auxiliary_command_launcher import (
     CommandLauncher,
@@ -39,7 +39,7 @@ from planc_runtime.interfaces.fault_rules import (
     Ports,
     ResourceRule,
 )
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
@@ -52,6 +52,9 @@ from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.io_steps import AT_STEP
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.local.sandbox import LocalSandbox
 
 ON_ANY_NETWORK = frozenset(
     {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
@@ -89,6 +92,8 @@ class LocalWorld(WatchedWorld):
         self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
+        self._sandbox: LocalSandbox | None = None
+        self._inspectors: dict[str, str] = {}
         self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
@@ -125,6 +130,33 @@ class LocalWorld(WatchedWorld):
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))
 
+    async def prepare_sandbox(self, node: str, project: Path) -> None:
+        """See `HasSandbox`."""
+        self._inspectors[node] = (await self._open_sandbox(project)).inspections.address_of(node)
+
+    async def _open_sandbox(self, project: Path) -> LocalSandbox:
+        from planc_runtime.backends.local.sandbox import LocalSandbox
+        from planc_runtime.interfaces.sandboxes import CAPABILITY, FEATURE
+
+        if CAPABILITY not in self.capabilities or not isinstance(self._network, NetnsNetwork):
+            fix = ", or ".join(network_mode.fixes(network_mode.select())) or "see `planc doctor`"
+            raise NotSupported(self.name, f"{FEATURE} here: {self.missing[CAPABILITY]}", help=fix)
+        if self._sandbox is None:
+            self._sandbox = LocalSandbox(
+                self._network.rpc, self._settings.directory, project, lambda e: self._nodes[e].pid
+            )
+            await self._sandbox.inspections.start()
+        return self._sandbox
+
+    async def _files_of(self, launch: Launch | None) -> Path:
+        """Set up the sandbox of a launch, if any, and return the root of the files that it sees."""
+        if launch is None or launch.sandbox is None:
+            return command_line.HOST_ROOT
+        sandbox = await self._open_sandbox(launch.sandbox.project)
+        node = next(e for e in self._nodes.values() if e.placement.address == launch.info.address)
+        sandbox.forward(node.placement.name, launch.sandbox.localhost, node.placement.log)
+        return sandbox.root
+
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve an address, ports and directories. Port 0 requests any free port."""
         if name in self._nodes:
@@ -139,6 +171,7 @@ class LocalWorld(WatchedWorld):
             data=data,
             log=self._settings.directory.absolute() / "logs" / f"{name}.log",
             address6=self._network.address6(name),
+            inspector=self._inspectors.get(name, ""),
         )
         self._name_host(name, address, placement.address6, is_node=True)
         self._nodes[name] = LocalNode(
@@ -148,6 +181,7 @@ class LocalWorld(WatchedWorld):
             self._require_free,
             self._watched_files(placement),
             self._network.proxy_config(name),
+            self._files_of,
         )
         return placement
 
@@ -168,7 +202,8 @@ class LocalWorld(WatchedWorld):
         clock = [node.host_rules.clock()] if node is not None and node.host_rules.clocks else []
         record_sync = node.record_sync if node is not None and node.is_journaled else None
         proxy = self._network.proxy_config(host)
-        return await self._commands.run(host, command, clock, proxy, record_sync)
+        root = await self._files_of(command.launch)
+        return await self._commands.run(host, command, clock, proxy, record_sync, root)
 
     def open_socket_channel(self) -> int | None:
         """See `CanExec`."""
@@ -370,6 +405,8 @@ class LocalWorld(WatchedWorld):
             self._network.close()
             if self._steps is not None:
                 self._steps.close()
+            if self._sandbox is not None:
+                self._sandbox.close()
             node_coverage.tidy(self._settings.directory)
             shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
             _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)

@@ -8,7 +8,7 @@ import asyncio
 import os
 import signal
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
@@ -34,8 +34,9 @@ class LocalNode:
         control: SupervisorClient,
         directory: Path,
         require_free: Callable[[Placement], None],
-        files: dict[str, Any] | None = None,
-        proxy: dict[str, str] | None = None,
+        files: dict[str, Any] | None,
+        proxy: dict[str, str] | None,
+        files_of: Callable[[Launch], Awaitable[Path]],
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
@@ -45,6 +46,7 @@ class LocalNode:
         self._require_free = require_free
         self._files = files
         self._proxy = proxy
+        self._files_of = files_of
         self.incarnations: list[Incarnation] = []
         self._incarnation: Incarnation | None = None
         self._policy = StopPolicy()
@@ -97,7 +99,7 @@ class LocalNode:
         async with self._starting:
             if self.incarnation is not None:
                 return skipped(f"{self._placement.name} is already running", pid=self._pid())
-            argv = self._prepare(launch)
+            argv = self._prepare(launch, await self._files_of(launch))
             started_at = time.monotonic()
             self._incarnation = await self._begin(launch, argv)
             took = (time.monotonic() - started_at) * 1000
@@ -107,10 +109,10 @@ class LocalNode:
         self._requested_state, self.pauses = NodeState.CRASHED, 0
         return installed(f"pid {self._pid()} runs after {took:.0f} ms", pid=self._pid(), argv=argv)
 
-    def _prepare(self, launch: Launch) -> list[str]:
+    def _prepare(self, launch: Launch, root: Path) -> list[str]:
         """Check the preconditions of a start, write the files, and return the arguments."""
         place = self._placement
-        argv = command_line.command(launch, place)
+        argv = command_line.command(launch, place, root)
         if launch.stop.signal not in signal.Signals.__members__:
             raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
         self._require_free(place)
@@ -139,12 +141,15 @@ class LocalNode:
                 self.host_rules.states(),
                 self._files and {**self._files, "shared": self._shared_folders(launch)},
                 self._proxy,
+                sandbox=launch.sandbox is not None,
             )
         except CannotRun as error:
             raise CannotRun(f"node {place.name!r}: {error.message}") from None
 
     def _shared_folders(self, launch: Launch) -> list[str]:
         """Return the folders in which a node may keep data, although they are not its disk."""
+        if launch.sandbox is not None:
+            return ["/"]
         return [os.path.realpath(each) for each in (*launch.path, launch.cwd) if each]
 
     async def stop(self) -> Evidence:

@@ -36,7 +36,7 @@ from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.images import PreparesContainers
-from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
+from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, Sandbox, StopPolicy
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.entities import Cluster, PlantedBug, Service
 from planc_runtime.plan.scope import Scope
@@ -52,6 +52,8 @@ class LaunchBuilder:
     context: EvalContext
     certificates: Certificates
     time_limit: TimeLimit = field(default_factory=TimeLimit)
+    clusters: Mapping[str, Sequence[ClusterNode]] = field(default_factory=dict)
+    """The nodes of the clusters that have been placed."""
 
     def prepare_launches(self, cluster: Cluster, nodes: Sequence[ClusterNode]) -> None:
         """Compute the launch settings of a cluster's nodes. Raises NotInstalled for missing
@@ -123,6 +125,7 @@ class LaunchBuilder:
             return Launch(info, env=env, service=service.name)
         argv = self._argv(service, plant, scope)
         copies = copies_of(service, self.config.root)
+        sandbox = self._sandbox(node, service)
         return Launch(
             info=info,
             argv=with_user(service, argv, node, scope, self.world),
@@ -149,7 +152,8 @@ class LaunchBuilder:
             ),
             coverage=self.config.options.coverage,
             service=service.name,
-            cwd=None
+            sandbox=sandbox,
+            cwd=(sandbox.project if sandbox else None)
             if service.cwd is None
             else _cwd(render_template(service.cwd, scope), folder, self.config.root),
             programs=()
@@ -163,6 +167,13 @@ class LaunchBuilder:
             else render_argv(plant.args, scope),
             user="" if service.user is None else render_template(service.user, scope),
         )
+
+    def _sandbox(self, node: ClusterNode, service: Service) -> Sandbox | None:
+        if not service.sandbox:
+            return None
+        from planc_runtime.engine.startup.sandbox_settings import sandbox_of
+
+        return sandbox_of(node, service, self.world, self.clusters, self.config.root)
 
     def _argv(
         self, service: Service, plant: PlantedBug | None, scope: Scope

@@ -99,6 +99,8 @@ class NodePlacer:
         created: dict[str, Node] = {}
 
         async def create(machine: str) -> None:
+            if machines[machine].service.sandbox:
+                await self._prepare_sandbox(machine)
             created[machine] = await world.create_node(
                 machine, dict(machines[machine].service.ports)
             )
@@ -123,6 +125,12 @@ class NodePlacer:
                 return attached
         await run_concurrently(map(create, machines))
         return [created[machine] for machine in machines]
+
+    async def _prepare_sandbox(self, machine: str) -> None:
+        from planc_runtime.interfaces.sandboxes import HasSandbox
+
+        if isinstance(world := self.topology.world, HasSandbox):
+            await world.prepare_sandbox(machine, self.config.root)
 
     def _share_network(self, machine: str, owner: str) -> None:
         world = self.topology.world

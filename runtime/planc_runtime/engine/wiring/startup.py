@@ -37,7 +37,7 @@ class Startup:
 def build_startup(run: RunState, monitoring: Monitoring, requests: Requests) -> Startup:
     config, topology, context, faults = run.config, run.topology, run.context, run.faults
     launch_builder = LaunchBuilder(
-        config, run.world, context, requests.certificates, run.time_limit
+        config, run.world, context, requests.certificates, run.time_limit, topology.clusters
     )
     waiter = StartWaiter(
         topology, context, monitoring.readiness, monitoring.supervisor, progress_reporter(config)

@@ -36,10 +36,10 @@ _IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit", "cut
 """The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
     {"partition", "refuse", "cut", "cut_silently", "on_port", *_IMPAIRMENTS}
-    | {"fail_names", "move_name", "retransmit", "ipv6", "multicast"}
+    | {"fail_names", "move_name", "retransmit", "ipv6", "multicast", "sandbox"}
 )
 """All capabilities that depend on the network mode."""
-_KERNEL_FEATURES = frozenset({"retransmit", "ipv6"})
+_KERNEL_FEATURES = frozenset({"retransmit", "ipv6", "sandbox"})
 """The capabilities that a user namespace lacks too if root lacks them."""
 
 PROXY_CAPABILITIES = frozenset({"partition", "slow", "limit", "refuse", "cut"})
@@ -53,6 +53,7 @@ _PROXY_LIMITS = {
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",
     "retransmit": "the setting is global to this host, so planc does not change it",
+    "sandbox": "nodes share the files and the network of this host",
 }
 _SHARED = "all nodes share the network of this host"
 

@@ -17,6 +17,7 @@ from typing import Any
 
 from planc_runtime.linux.detection.link_trials import CLIENT, PAIR, LinkTrials
 from planc_runtime.linux.netns.bridge import BACKOFF, Bridge
+from planc_runtime.linux.netns.file_view import overlay
 from planc_runtime.linux.netns.rpc_server import REDIRECT, enter_namespaces
 from planc_runtime.linux.proxy import feature_probe as redirect
 
@@ -47,6 +48,7 @@ def _try(mode: str) -> dict[str, Any]:
         "retransmit": lambda: bridge.limit_backoff(CLIENT, 1.0),
         "slow": trials.slow,
         "cut_mid_reply": trials.cut_mid_reply,
+        "sandbox": overlay.probe,
     }
     missing: dict[str, str] = {}
     for capability, step in steps.items():

@@ -114,6 +114,13 @@ class HostFaultInjector:
         if self._steps is not None:
             self._steps.route_by(resolver.destination)
 
+    def widen_loopback_binds(self) -> None:
+        """Make a node that listens on localhost reachable. Call this after `watch`."""
+        from planc_runtime.linux.netns.loopback_binds import LoopbackBinds
+
+        assert self._broker is not None
+        LoopbackBinds(self._broker)
+
     def timeout(self) -> float | None:
         """Return the seconds until `process_events` has scheduled work."""
         waits = [self._clock.timeout(), self._throttle.timeout()]

@@ -61,7 +61,7 @@ class WriteInterceptor:
         container: ContainerPaths | None = None,
         shared: Sequence[str] = (),
     ) -> None:
-        self._shared = tuple(f"{folder}/" for folder in shared)
+        self._shared = tuple(f"{folder.rstrip('/')}/" for folder in shared)
         self._broker = broker
         self._prefixes = tuple(f"{folder}/" for folder in disks)
         self._journals = [journal for journal in disks.values() if journal is not None]
@@ -292,7 +292,7 @@ def _is_data(path: str, shared: tuple[str, ...]) -> bool:
     """Return False for the node's log, its coverage, and the caches of its tools."""
     folders = (each for each in Path(path).parents if f"{each.parent}/".startswith(shared))
     is_output = is_in_scenario_folder(Path(path)) or any(map(is_cache_folder, folders))
-    return os.path.isfile(path) and not is_output
+    return os.path.isfile(path) and not is_output and not path.startswith(("/proc/", "/sys/"))
 
 
 def open_flags(caller: Caller, name: str, arguments: tuple[int, ...]) -> int:

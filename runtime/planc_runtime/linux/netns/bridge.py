@@ -15,7 +15,7 @@ import socket
 import struct
 import time
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.linux.netns import link_table, namespaces, nftables
 from planc_runtime.linux.netns.rtnetlink import LOOPBACK, Interfaces
@@ -57,6 +57,8 @@ class Host:
     index: int
     """The index of the host's interface in its namespace."""
     refusals: nftables.Table | None = None
+    forwarded: dict[int, str] = field(default_factory=dict)
+    """The host to which each port of its localhost leads; see `localhost_forwarding`."""
 
     @property
     def addresses(self) -> tuple[str, ...]:

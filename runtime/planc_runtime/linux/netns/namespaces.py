@@ -20,6 +20,9 @@ NEWNET = 0x4000_0000
 NEWUTS = 0x0400_0000
 
 _MS_BIND, _MS_REC, _MS_PRIVATE = 4096, 16384, 1 << 18
+_MS_RDONLY, _MS_REMOUNT, _MS_MOVE = 1, 32, 8192
+_LOCKED_FLAGS = os.ST_NOSUID | os.ST_NODEV | os.ST_NOEXEC
+"""The flags that a user namespace must repeat when it changes a mount."""
 _CAP_SYS_ADMIN = 21
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -92,10 +95,33 @@ def set_hostname(name: str) -> None:
     socket.sethostname(name)
 
 
-def bind(source: str, target: str) -> None:
+def mount(source: str, target: str, flags: int = 0, *, kind: str = "", options: str = "") -> None:
+    """Call mount(2) in this mount namespace."""
+    paths = (os.fsencode(source), os.fsencode(target))
+    result = _libc.mount(*paths, kind.encode(), ctypes.c_ulong(flags), options.encode() or None)
+    _check(result, f"mount {target}")
+
+
+def bind(source: str, target: str, *, recursive: bool = False) -> None:
     """Bind-mount `source` on `target` in this mount namespace."""
-    arguments = (os.fsencode(source), os.fsencode(target), None, ctypes.c_ulong(_MS_BIND), None)
-    _check(_libc.mount(*arguments), f"mount {target}")
+    mount(source, target, _MS_BIND | (_MS_REC if recursive else 0))
+
+
+def bind_read_only(source: str, target: str) -> None:
+    """Like `bind`. If it fails, no writable mount remains."""
+    locked = os.statvfs(source).f_flag & _LOCKED_FLAGS
+    bind(source, target)
+    try:
+        mount(source, target, _MS_BIND | _MS_REMOUNT | _MS_RDONLY | locked)
+    except OSError:
+        _libc.umount(os.fsencode(target))
+        raise
+
+
+def replace_root(folder: str) -> None:
+    """Make a mount point the root of every process that enters this mount namespace."""
+    os.chdir(folder)
+    mount(".", "/", _MS_MOVE)
 
 
 def address_of(buffer: bytearray) -> int:

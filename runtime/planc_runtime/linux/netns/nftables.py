@@ -28,12 +28,15 @@ from planc_runtime.linux.netns.netlink import (
     text,
 )
 
-INET, NETDEV, BRIDGE = 1, 5, 7
+INET, IPV4, NETDEV, BRIDGE = 1, 2, 5, 7
 """The families of tables that are used here."""
 INGRESS, LOCAL_IN, FORWARD = 0, 1, 2
 """Hook numbers in the families NETDEV, INET and BRIDGE, respectively."""
 EGRESS, LOCAL_OUT = 1, 3
 """Hook numbers in the families NETDEV and INET."""
+POST_ROUTING = 4
+SOURCE, DESTINATION = 0, 1
+"""The addresses that `translate` can change."""
 LINK_HEADER, NETWORK_HEADER, TRANSPORT_HEADER = 0, 1, 2
 MARK, IN_INTERFACE, OUT_INTERFACE, IP_VERSION, PROTOCOL = 3, 4, 5, 15, 16
 """The keys that `meta` can load."""
@@ -161,6 +164,12 @@ def match_meta(what: int, value: int) -> tuple[bytes, ...]:
     return meta(what, register(0)), equals(register(0), struct.pack("=I", value))
 
 
+def translate(which: int, address: bytes) -> tuple[bytes, ...]:
+    """Change an IPv4 address of a connection, in a chain of the kind "nat"."""
+    change = expression("nat", big(1, which), big(2, IPV4), big(3, register(0)))
+    return load(address, register(0)), change
+
+
 def reject_with_reset() -> bytes:
     return expression("reject", big(1, _RESET))
 
@@ -203,15 +212,19 @@ class Table(Netlink):
         )
 
     def add_chain(
-        self, name: str, hook: int, *rule: bytes, device: str | None = None, priority: int = 0
+        self,
+        name: str,
+        hook: int,
+        *rule: bytes,
+        device: str | None = None,
+        priority: int = 0,
+        kind: str = "filter",
     ) -> None:
         """Create a chain on a hook, with its first rule."""
         hook_attributes = [big(1, hook), big(2, priority)]
         if device is not None:
             hook_attributes.append(text(3, device))
-        chain = (
-            self._name_attribute + text(3, name) + nested(4, *hook_attributes) + text(7, "filter")
-        )
+        chain = self._name_attribute + text(3, name) + nested(4, *hook_attributes) + text(7, kind)
         self.commit([self._message(_NEW_CHAIN, CREATE, chain), self._rule(name, rule)])
 
     def add_rule(self, chain: str, *rule: bytes) -> None:

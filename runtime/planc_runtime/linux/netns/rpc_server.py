@@ -66,6 +66,8 @@ class NetnsServer:
         self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
         """The DNS socket of each host with the host's name, by descriptor."""
         self._name_servers: set[str] = set()
+        self._view: int | None = None
+        """The mount namespace of sandboxed nodes."""
 
     def handle_requests(self) -> bool:
         """Handle pending requests. Return False if the test process has disconnected."""
@@ -113,13 +115,16 @@ class NetnsServer:
                 os.close(descriptor)
         return True
 
-    def enter_host(self, name: str) -> None:
+    def enter_host(self, name: str, *, sandbox: bool = False) -> None:
         """Move this process, a node supervisor that is about to start its node, to the node's
         host.
         """
         host = self._bridge.hosts[name]
         namespaces.enter(host.network, namespaces.NEWNET)
         namespaces.set_hostname(name)
+        if sandbox:
+            assert self._view is not None
+            namespaces.enter(self._view, namespaces.NEWNS)
         namespaces.private_mounts()
         self._names.show(name)
 
@@ -160,6 +165,19 @@ class NetnsServer:
         listener = dns_server.open_socket()
         self._dns_sockets[listener.fileno()] = (name, listener)
         self.channel.register(listener, select.EPOLLIN)
+
+    def _do_create_view(self, store: str, real: str, needed: list[str]) -> Reply:
+        from planc_runtime.linux.netns.file_view import builder
+
+        view = builder.create(store, real, needed)
+        self._view = view.namespace
+        return view.layers, [view.root, view.store]
+
+    def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> Reply:
+        from planc_runtime.linux.netns import localhost_forwarding
+
+        localhost_forwarding.forward(self._bridge, name, dict(targets))
+        return None, []
 
     def _do_add_names(self, groups: dict[str, list[str]]) -> Reply:
         self._name_table.groups.update(groups)

@@ -74,12 +74,13 @@ class End(NamedTuple):
 def ends_of(bridge: Bridge, host: str, states: int) -> list[End]:
     """Return a host's ends of its connections within the test network."""
     peers = {_mapped(a): name for name, each in bridge.hosts.items() for a in each.addresses}
+    forwarded, localhost, found = bridge.hosts[host].forwarded, _mapped("127.0.0.1"), []
     with _diagnosis_of(bridge, host) as diagnosis:
-        return [
-            End(peers[target], struct.unpack_from("!xHH", identity), identity)
-            for target, identity, _ in _all_sockets(diagnosis, states)
-            if target in peers
-        ]
+        for target, identity, _ in _all_sockets(diagnosis, states):
+            ports = struct.unpack_from("!xHH", identity)
+            if peer := forwarded.get(ports[1]) if target == localhost else peers.get(target):
+                found.append(End(peer, ports, identity))
+    return found
 
 
 def listening_ports(bridge: Bridge, host: str) -> list[int]:

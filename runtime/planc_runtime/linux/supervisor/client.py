@@ -153,13 +153,15 @@ class SupervisorClient:
         proxy: Message | None = None,
         errors: Path | None = None,
         auxiliary: bool = False,
+        sandbox: bool = False,
     ) -> Incarnation:
         """Start a program under its own node supervisor, with the given host faults active.
 
         `files` selects the calls to intercept (see `HostFaultInjector.watch`), and `proxy`
         configures the proxy, if any (see `HostFaultInjector.use_proxy`). Standard error goes to
         `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are
-        intercepted only if `files` has "command_syncs".
+        intercepted only if `files` has "command_syncs". With `sandbox`, the program runs in the
+        view of the files that the netns server has created.
 
         Raises CannotRun with the failed step if the exec does not succeed.
         """
@@ -185,6 +187,7 @@ class SupervisorClient:
             proxy=proxy,
             errors=None if errors is None else str(errors),
             auxiliary=auxiliary,
+            sandbox=sandbox,
             descriptors=None if auxiliary else original_descriptor_limit(),
         )
         try:

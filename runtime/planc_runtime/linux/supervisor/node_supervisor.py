@@ -123,6 +123,8 @@ class NodeSupervisor:
                 self._injector.report_syncs(self._report_sync)
             if start.get("proxy") is not None:
                 self._injector.use_proxy(**start["proxy"])
+            if start.get("sandbox"):
+                self._injector.widen_loopback_binds()
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
 
@@ -255,4 +257,5 @@ def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     if not start.get("listen", False):
         return ()
     files = syscall_sets.calls_for(start.get("files"))
+    files += syscall_sets.BINDS if start.get("sandbox") else ()
     return files + (() if start.get("proxy") is None else syscall_sets.CONNECTIONS)

@@ -167,7 +167,7 @@ def _send(channel: socket.socket, message: Message) -> None:
 def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -> bool:
     """Move this node supervisor to its node's host. Report a failure and return False."""
     try:
-        server.enter_host(message["key"].rpartition("#")[0])
+        server.enter_host(message["key"].rpartition("#")[0], sandbox=message["sandbox"])
     except OSError as error:
         reason = f"cannot enter its host: {error.filename or 'setns'}: {error.strerror}"
         _send(channel, {"key": message["key"], "event": "refused", "reason": reason})

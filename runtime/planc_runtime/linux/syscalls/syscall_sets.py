@@ -108,9 +108,10 @@ MESSAGES = tuple(map(SyscallRule, ("sendto", "sendmsg", "listen", *READS)))
 """Calls that carry the messages of connections, in addition to `WRITES`."""
 
 _ANY_BIT = 0xFFFF_FFFF
+BINDS = (SyscallRule("bind"),)
 CONNECTIONS = (
     SyscallRule("connect"),
-    SyscallRule("bind"),
+    *BINDS,
     SyscallRule("sendto", ((4, _ANY_BIT),)),
     SyscallRule("sendmsg"),
 )

@@ -6,21 +6,24 @@ import asyncio
 import contextlib
 import json
 import pickle
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable
 from pathlib import Path
+from typing import Any
 
-from planc_runtime.backend_support.node_inspection import OPERATIONS, Subject
-from planc_runtime.backends.docker import host_command_server
-from planc_runtime.backends.docker.node import DockerNode
+from planc_runtime.backend_support.node_inspection import OPERATIONS
+from planc_runtime.backend_support.private_socket import listen
 from planc_runtime.errors import CannotRun
 
 _SOCKET = "inspections.sock"
 
+Inspect = Callable[[str, Callable[..., Any], list[Any]], Awaitable[Any]]
+"""Calls an operation with the `Subject` of a named node, and with further arguments."""
+
 
 class InspectionServer:
-    def __init__(self, directory: Path, nodes: Mapping[str, DockerNode]) -> None:
+    def __init__(self, directory: Path, inspect: Inspect) -> None:
         self._socket = directory / _SOCKET
-        self._nodes = nodes
+        self._inspect = inspect
         self._server: asyncio.Server | None = None
 
     def address_of(self, node: str) -> str:
@@ -28,7 +31,7 @@ class InspectionServer:
 
     async def start(self) -> None:
         self._socket.unlink(missing_ok=True)
-        listener = host_command_server.listen(str(self._socket.parent), _SOCKET)
+        listener = listen(str(self._socket.parent), _SOCKET)
         self._server = await asyncio.start_unix_server(self._answer, sock=listener)
 
     def close(self) -> None:
@@ -39,12 +42,8 @@ class InspectionServer:
     async def _answer(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.closing(writer), contextlib.suppress(OSError, ValueError, KeyError):
             name, operation, arguments = json.loads(await reader.readline())
-            node = self._nodes[name]
-            subject = Subject(node.pid, node.volumes())
             try:
-                result = await node.files.access.in_thread(
-                    OPERATIONS[operation], subject, *arguments
-                )
+                result = await self._inspect(name, OPERATIONS[operation], arguments)
             except OSError as error:
                 result = error
             except CannotRun as error:

@@ -1,0 +1,76 @@
+"""The sandbox of one scenario on `local`: its view of the files, and the inspection of that."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import shutil
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.backend_support.inspection_server import InspectionServer
+from planc_runtime.backend_support.node_inspection import Subject
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.sandboxes import FEATURE
+from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
+
+_STORE = "sandbox"
+"""The subdirectory of the scenario for what the nodes write."""
+
+
+class LocalSandbox:
+    """Raises NotSupported if this host cannot make the view."""
+
+    def __init__(
+        self, rpc: NetnsClient, directory: Path, project: Path, pid_of: Callable[[str], int | None]
+    ) -> None:
+        self._rpc, self._pid_of = rpc, pid_of
+        self._store = directory.resolve() / _STORE
+        named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
+        needed = [os.path.realpath(each) for each in named if os.path.isdir(each)]
+        try:
+            layers, self._descriptors = rpc.exchange(
+                "create_view", store=str(self._store), real=str(self._store.parent), needed=needed
+            )
+        except NetnsError as error:
+            _remove(self._store)
+            raise NotSupported(
+                "local",
+                f"{FEATURE} here: {error.strerror}",
+                help="keep the project and the reports (`--reports DIR`) on a local Linux disk",
+            ) from None
+        self.root, store = (Path(f"/proc/self/fd/{each}") for each in self._descriptors)
+        """The root of the view, which this process can read even while all nodes are down."""
+        self._changes = {point: store / layer for point, layer in layers.items()}
+        self.inspections = InspectionServer(directory.absolute(), self._inspect)
+
+    def forward(self, node: str, targets: Mapping[int, str], log: Path) -> None:
+        """Lead ports of a node's localhost to other nodes. Most services work without that."""
+        try:
+            self._rpc.request("forward_localhost", name=node, targets=[*targets.items()])
+        except NetnsError as error:
+            with log.open("a", encoding="utf-8") as file:
+                file.write(f"planc: localhost leads to no other cluster here ({error.strerror})\n")
+
+    def close(self) -> None:
+        """Discard the changes. Call this after the nodes have ended."""
+        self.inspections.close()
+        for each in self._descriptors:
+            os.close(each)
+        _remove(self._store)
+
+    async def _inspect(self, node: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
+        subject = Subject(self._pid_of(node), {"/": self.root}, self._changes)
+        return await asyncio.to_thread(operation, subject, *arguments)
+
+
+def _remove(store: Path) -> None:
+    # Some folders are read-only, such as those of Go's modules.
+    for parent, folders, _ in os.walk(store):
+        for each in (Path(parent, name) for name in folders):
+            with contextlib.suppress(OSError):
+                if not each.is_symlink():
+                    each.chmod(0o700)
+    shutil.rmtree(store, ignore_errors=True)

@@ -1,0 +1,35 @@
+"""What the setting `sandbox` means for a node on each backend."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.program_lookup import runs_from_image
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.node import Sandbox
+from planc_runtime.interfaces.sandboxes import FEATURE, HasSandbox
+from planc_runtime.plan.entities import Service
+from planc_vocabulary.platform_support import ON_LOCAL
+
+
+def sandbox_of(
+    node: ClusterNode,
+    service: Service,
+    world: World,
+    clusters: Mapping[str, Sequence[ClusterNode]],
+    project: Path,
+) -> Sandbox | None:
+    """Raises NotSupported if the node would run unprotected. An image has its own files."""
+    if not service.sandbox or runs_from_image(service, world):
+        return None
+    if not isinstance(world, HasSandbox):
+        raise NotSupported(world.name, FEATURE, help=f"run it {ON_LOCAL}")
+    localhost: dict[int, str] = {}
+    for dependency in () if node.declaration is None else node.declaration.depends:
+        for first in clusters.get(dependency.cluster, ())[:1]:
+            for port in set(first.placement.ports.values()) - set(node.placement.ports.values()):
+                localhost.setdefault(port, first.machine)
+    return Sandbox(project, localhost)

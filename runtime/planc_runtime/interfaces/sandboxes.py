@@ -1,0 +1,18 @@
+"""The interface of worlds that can run services with the setting `sandbox`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Protocol, runtime_checkable
+
+CAPABILITY = "sandbox"
+FEATURE = "run a service in a `sandbox`"
+"""What a backend cannot do if it lacks the capability."""
+
+
+@runtime_checkable
+class HasSandbox(Protocol):
+    """A world that honours `Launch.sandbox`."""
+
+    async def prepare_sandbox(self, node: str, project: Path) -> None:
+        """Prepare for a node that is about to be created. Raises NotSupported."""
