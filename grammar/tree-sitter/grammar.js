@@ -97,7 +97,8 @@ module.exports = grammar({
       $.setting_target,
       $.setting_arg,
       $.setting_entrypoint,
-      $.setting_env,
+      alias($._setting_env_service_item, $.setting_env),
+      $.setting_env_from,
       $.file_of_text,
       $.file_of_project,
       $.setting_param,
@@ -145,7 +146,9 @@ module.exports = grammar({
 
     setting_entrypoint: $ => seq('entrypoint', $.text),
 
-    setting_env: $ => seq('env', $.name, '=', $.text),
+    _setting_env_service_item: $ => seq('env', choice($.name, $.variable_word), '=', $.text),
+
+    setting_env_from: $ => seq('env', 'from', $.text),
 
     file_of_text: $ => seq('file', $.text, '=', $.text, optional(seq('mode', $.number))),
 
@@ -249,10 +252,12 @@ module.exports = grammar({
     grpc_probe: $ => seq('grpc', $.grpc_method, optional($._grpc_message), optional(seq('from', $.text)), optional(seq('on', $._port_id)), repeat($._grpc_option)),
 
     _plant_item: $ => choice(
-      $.setting_env,
+      alias($._setting_env_plant_item, $.setting_env),
       $.setting_args,
       $.setting_param,
     ),
+
+    _setting_env_plant_item: $ => seq('env', $.name, '=', $.text),
 
     setting_args: $ => seq('args', $.text),
 
@@ -513,7 +518,7 @@ module.exports = grammar({
       $.setting_operations,
       $.setting_timeout,
       $.setting_command,
-      $.setting_env,
+      alias($._setting_env_plant_item, $.setting_env),
       $.subscribers,
     ),
 
@@ -777,7 +782,7 @@ module.exports = grammar({
     ),
 
     _version_setting: $ => choice(
-      $.setting_env,
+      alias($._setting_env_plant_item, $.setting_env),
       $.setting_param,
       $.setting_arg,
     ),
@@ -1473,6 +1478,8 @@ module.exports = grammar({
       'ok',
       'cookies',
     ),
+
+    variable_word: $ => 'from',
 
     dotted: $ => seq(choice($.name, 'send'), repeat(seq('.', $.name))),
 

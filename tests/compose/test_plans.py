@@ -82,7 +82,7 @@ def test_one_service_starts_the_stack_with_its_settings(tmp_path: Path) -> None:
     clusters = started(tmp_path, USE + SCENARIO)
     assert sorted(clusters) == ["db", "migrate", "shop_api"]
     db, migrate, api = (service_of(clusters[name]) for name in sorted(clusters))
-    assert db.env == {"POSTGRES_PASSWORD": "file-secret"}
+    assert db.compose_env == {"POSTGRES_PASSWORD": "file-secret"}
     assert (db.ready.probe.text, db.ready.within) == ("/bin/sh -c 'pg_isready -q'", 45)
     assert db.container.mounts == (
         Mount("volume", "/data", "shop_data"),
@@ -143,7 +143,11 @@ def test_extensions_accumulate_through_libraries(tmp_path: Path) -> None:
         other=USE,
     )  # fmt: skip
     api = service_of(clusters["shop_api"])
-    assert api.env == {"MODE": "slow", "TOKEN": "dot-env-secret", "B": "plan"}
+    assert {**api.compose_env, **api.env} == {
+        "MODE": "slow",
+        "TOKEN": "dot-env-secret",
+        "B": "plan",
+    }
     assert (list(api.ports), list(api.plants)) == (["http", "p9090", "admin"], ["bug"])
     assert clusters["shop_api"].members[0].count == 3
 
@@ -187,7 +191,11 @@ def test_like_takes_roles_and_a_hand_written_cluster_can_be_extended(tmp_path: P
     clusters = started(tmp_path, plan + f'scenario "s" {{\n{steps}\n}}\n', s=library)
     db, plain = service_of(clusters["db"]), service_of(clusters["plain"])
     assert (db.command, list(db.roles), db.ports) == (None, ["leader"], {"sql": 5432, "admin": 81})
-    assert (plain.command, plain.env, clusters["plain"].members[0].count) == (
+    assert (
+        plain.command,
+        {**plain.compose_env, **plain.env},
+        clusters["plain"].members[0].count,
+    ) == (
         "server",
         {"A": "1"},
         3,

@@ -40,7 +40,7 @@ SAMPLE = ("setting_command", "exec_call", "isolate")
 NO_CLAUSES = {
     # Structure, which has no meaning of its own.
     *("file", "broken", "block", "arguments", "parameters", "field", "atom"),
-    *("name", "soft_name", "dotted", "plain", "ids", "id", "operation_word"),
+    *("name", "soft_name", "dotted", "plain", "ids", "id", "operation_word", "variable_word"),
     # Expressions, whose values tests/runtime/plan/test_expr.py checks.
     *("number", "quantity", "text", "true", "false", "none", "list", "record", "interpolation"),
     *("conditional", "binary", "unary", "range_of", "spread", "attribute", "index", "peers"),
@@ -51,6 +51,8 @@ NO_CLAUSES = {
     *("invariant", "tolerates", "fault_name"),
     # It runs before the scenarios; tests/lifecycle/test_own_programs.py checks it.
     "setting_build_command",
+    # It needs a second file; tests/lifecycle/test_service_settings.py checks it.
+    "setting_env_from",
     # These need running servers or a Kubernetes cluster; tests/external and tests/kubernetes do.
     *("setting_addresses", "setting_statefulset", "setting_deployment", "setting_selector"),
     *("setting_chart", "setting_manifests", "setting_values", "setting_values_files"),

@@ -63,6 +63,14 @@ def check_place(resolver: ExpressionResolver, name: str, line: n.FileLine) -> No
 def _copied(resolver: ExpressionResolver, node: n.Text, is_built: bool) -> str:
     """Return the path of a project file or folder, relative to the project root."""
     text = resolver.plain(node, "the path")
+    found = built_source(resolver, node, text, is_built=is_built)
+    return found or find_source(resolver, text, node.span) or text
+
+
+def built_source(
+    resolver: ExpressionResolver, node: n.Expr, text: str, *, is_built: bool
+) -> str | None:
+    """Return the path of a source that is no file yet: a folder, or what a build will create."""
     if resolver.modules is not None and node.span.path in resolver.modules.project.files:
         project = resolver.modules.project
         root, name = project.root.resolve(), text.rstrip("/")
@@ -77,7 +85,7 @@ def _copied(resolver: ExpressionResolver, node: n.Text, is_built: bool) -> str:
             folders = [each for each in inside if os.path.isdir(real[each])]
             if folders or (is_built and inside):
                 return folders[0] if folders else inside[-1]
-    return find_source(resolver, text, node.span) or text
+    return None
 
 
 def find_source(resolver: ExpressionResolver, text: str, span: Span) -> str | None:

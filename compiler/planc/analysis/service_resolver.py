@@ -7,6 +7,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
 from planc.analysis.call_resolver import CallResolver, with_words
+from planc.analysis.env_file_resolver import env_files
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.hook_resolver import hooks
 from planc.analysis.image_resolver import has_configured_image, image
@@ -70,7 +71,8 @@ class _ServiceResolver:
         if self.base is None:
             self.check_program()
         body, node = self.body, self.node
-        build = self.build_command()
+        # All nodes share one build, so it cannot refer to a node, a port or a parameter.
+        build = self.commands("build_command", Scope(self.symbol.file))
         is_built = bool(build or (self.base and self.base.build_command))
         files = node_files(self.resolver, body, self.scope, is_built=is_built)
         python = body.setting("python")
@@ -83,9 +85,10 @@ class _ServiceResolver:
             python=body.python(python, "the program of a service") if python else None,
             build_command=build,
             cwd=self.text("cwd"),
-            setup=self.text("setup"),
+            setup=self.commands("setup", self.scope),
             user=self.text("user"),
             env=self.pairs("env", body.settings("env")),
+            env_files=env_files(self.resolver, body, is_built=is_built),
             files=files.texts,
             copies=files.copies,
             modes=files.modes,
@@ -132,10 +135,14 @@ class _ServiceResolver:
                 'add `command "..."`, `python "module:function"` or `image "NAME"`',
             )
 
-    def build_command(self) -> m.Expression | None:
-        """All nodes share one build, so it cannot refer to a node, a port or a parameter."""
-        node, scope = self.body.setting("build_command"), Scope(self.symbol.file)
-        return self.resolver.text(node, scope, "`build command`") if node else None
+    def commands(self, word: str, scope: Scope) -> m.Expression | None:
+        """Resolve a setting that can be repeated. Several lines become one list."""
+        what = f"`{word.replace('_', ' ')}`"
+        lines = self.body.settings(word)
+        found = tuple(self.resolver.text(line.arguments[0], scope, what) for line in lines)
+        if len(found) < 2:
+            return found[0] if found else None
+        return m.ListOf(span=found[0].span, type="list", items=found)
 
     def text(self, word: str) -> m.Expression | None:
         node = self.body.setting(word)

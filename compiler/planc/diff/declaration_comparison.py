@@ -309,10 +309,13 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         compare_mapping(
             differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
         )
-    if old.tls != new.tls:
-        declared = [", ".join(each.tls) or "none" for each in (old, new)]
-        subject = f"the TLS ports of {name}"
-        differ.add(DIFFERENT, "service", subject, old, new, texts=(declared[0], declared[1]))
+    for what, earlier, later in (
+        ("the TLS ports", old.tls, new.tls),
+        ("`env from`", old.env_files, new.env_files),
+    ):
+        if earlier != later:
+            texts = (", ".join(earlier) or "none", ", ".join(later) or "none")
+            differ.add(DIFFERENT, "service", f"{what} of {name}", old, new, texts=texts)
     if old.sandbox != new.sandbox:
         was, now = ("on" if each.sandbox else "off" for each in (old, new))
         differ.add(DIFFERENT, "service", f"`sandbox` of {name}", old, new, texts=(was, now))

@@ -28,8 +28,8 @@ from planc.diff.stack_files import NAMES_CONTAINER_INPUT
 from planc.git_process import run_git
 
 SUFFIX = ".plan"
-_COPIES = re.compile(rb'"\s*from\s*"')
-"""Matches every plan that may copy a folder to its nodes."""
+_COPIES = re.compile(rb'(?:"|\benv)\s*from\s*"')
+"""Matches every plan that may copy a folder to its nodes, or read an env file."""
 _LINK, _FILES = "120000", ("100644", "100755")
 
 

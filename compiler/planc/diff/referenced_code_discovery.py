@@ -84,6 +84,7 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         folder = posixpath.dirname(item.span.path) if isinstance(item, m.Item) else ""
         if isinstance(item, m.Service):
             yield from ((CodeReference(folder, path, copied=True), item) for _, path in item.copies)
+            yield from ((CodeReference(folder, e, True, "env file"), item) for e in item.env_files)
         match item:
             case m.ComposeInput(path=path, role=role, dockerfile=dockerfile):
                 yield CodeReference(folder, path, True, role, dockerfile), item

@@ -39,11 +39,11 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
 
 
 def _input_paths(plans: Mapping[str, bytes]) -> Iterator[str]:
-    """Yield the candidate paths of each build context, copy, chart, values file and manifest."""
+    """Yield the candidate paths of each file or folder that a setting names."""
     for path, data in plans.items():
         for node in walk(parse(decode(data, path))[0]):
             match node:
-                case n.Setting(word="build" | "chart", arguments=(first, *_)):
+                case n.Setting(word="build" | "chart" | "env_from", arguments=(first, *_)):
                     yield from _candidates(path, (first,))
                 case n.FileLine(source=n.Text() as source):
                     yield from _candidates(path, (source,))

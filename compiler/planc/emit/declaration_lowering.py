@@ -78,11 +78,14 @@ class Declarations:
     def service(self, node: m.Service) -> list[Argument]:
         args = [Argument(Constant(node.name)), constant("folder", node.folder)]
         args += [keyword("compose", self.compose(node.compose))] if node.compose else []
-        args += self.exprs.options(build_command=node.build_command, command=node.command)
+        args += self.commands("build_command", node.build_command)
+        args += self.exprs.options(command=node.command)
         args += [constant("python", node.python)] if node.python else []
-        args += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
+        args += self.exprs.options(cwd=node.cwd) + self.commands("setup", node.setup)
+        args += self.exprs.options(user=node.user)
         if node.image or node.entrypoint:
             args.append(keyword("container", self.container(node)))
+        args += [keyword("env_files", strings(node.env_files))] if node.env_files else []
         args += self.pairs("env", node.env) + self.pairs("files", node.files)
         args += self.table("copies", {name: Constant(path) for name, path in node.copies})
         args += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
@@ -106,6 +109,11 @@ class Declarations:
             limit = constants({"limit": policy.limit})
             args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
         return args + self.actions.after_ready(node.after_ready)
+
+    def commands(self, name: str, setting: m.Expression | None) -> list[Argument]:
+        if isinstance(setting, m.ListOf):
+            return self.list_argument(name, [self.exprs.lower(each) for each in setting.items])
+        return self.exprs.options(**{name: setting})
 
     def hook(self, node: m.Hook) -> Code:
         code = request(self.exprs, node.request)

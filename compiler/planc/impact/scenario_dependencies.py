@@ -138,6 +138,7 @@ def _dependencies_of(
     copies = frozenset(
         reference.name for reference in named if reference.copied and not reference.role
     )
+    copies |= {path for each in services for path in each.env_files}
     texts = [text for part in non_node_parts for text in _strings(part)]
     helpers = files(reference.name for reference in named if not reference.copied)
     helpers |= files(name for text in texts for name in programs_in_command(text))

@@ -141,6 +141,7 @@ class Service(Declaration):
     python: str | None = None
     cwd: Expression | None = None
     setup: Expression | None = None
+    """One command, or a list of them. The same holds for `build_command`."""
     user: Expression | None = None
     env: tuple[tuple[str, Expression], ...] = ()
     files: tuple[tuple[str, Expression], ...] = ()
@@ -172,6 +173,8 @@ class Service(Declaration):
     tolerates: Tolerance | None = None
     sandbox: bool = False
     build_command: Expression | None = None
+    env_files: tuple[str, ...] = ()
+    """The paths after `env from`, relative to the project root."""
 
     @property
     def has_program(self) -> bool:

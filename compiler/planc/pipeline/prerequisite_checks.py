@@ -225,7 +225,6 @@ class Prerequisites:
         if service.tls and program_lookup.find_module("cryptography") is None:
             message = "certificates need the Python package `cryptography`"
             yield service.span, message, "pip install 'planc[tls]'"
-        environment = dict(service.env)
         if service.build_command is not None:
             # The build may create any other program or module.
             if self.backend != "sim" or service.command is None:
@@ -236,12 +235,20 @@ class Prerequisites:
             setup = None if lacks_program else service.setup
             for command in filter(None, (service.command, setup)):
                 yield from self._program(command, [service], starts=command is service.command)
-        elif service.python and not lacking and "PYTHONPATH" not in environment:
+        elif service.python and not lacking and not self._sets(service, "PYTHONPATH"):
             path = tuple(dict.fromkeys((folders[0], self._folder, *self._project)))
             if found := self._python(service.python, path):
                 yield service.span, f"the service `{service.name}`: {found.message}", found.help
         if self.backend != "sim":
             yield from self._process_problems(service, folders, is_installed=not lacking)
+
+    def _sets(self, service: m.Service, variable: str) -> bool:
+        for path in service.env_files:
+            from planc_vocabulary.env_files import valid_assignments
+
+            if any(each.name == variable for each in valid_assignments(self.root / path)):
+                return True
+        return variable in dict(service.env)
 
     def _is_installed(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
         if need.form == "module":
@@ -271,6 +278,8 @@ class Prerequisites:
         self, command: m.Expression, services: list[m.Service], *, starts: bool = False
     ) -> Iterator[Problem]:
         """Search for a command's program. `starts` is true for the command that starts the node."""
+        if isinstance(command, m.ListOf):
+            command = command.items[0]  # It may create the programs of the others.
         try:
             name = shlex.split(_static_text(command))[0]
         except (ValueError, IndexError):
@@ -301,7 +310,7 @@ class Prerequisites:
                 if os.path.isfile(self.root / name):
                     fix = 'run it in the project: cwd "{project}"'
                 yield command.span, message, fix
-        elif not any("PATH" in dict(service.env) for service in services):
+        elif not any(self._sets(service, "PATH") for service in services):
             from planc_vocabulary.project_environment import search_path
 
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)

@@ -594,7 +594,7 @@ class Broken(Node):
 class Setting(Node):
     """A keyword and its arguments inside a declaration. `word` determines the argument types.
 
-    service: command python cwd setup (Text) · env (Text/Name, Text) · param (Name, Expr) ·
+    service: command python cwd setup env_from (Text) · env (Text/Name, Text) · param (Name, Expr) ·
     mortal sandbox (nothing) ·
     cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) · statefulset deployment
     selector chart manifests values_files addresses (Text, ...) · values (Record) ·

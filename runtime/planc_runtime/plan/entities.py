@@ -154,6 +154,11 @@ class Service:
     default_ready: Ready | None = None
     """The probe of a Compose service if neither it nor its image has a health check."""
     build_command: Any = None
+    """One command, or a list of them. The same holds for `setup`."""
+    env_files: tuple[str, ...] = ()
+    """Dotenv files, relative to the project root. `env` overrides them."""
+    compose_env: Mapping[str, str] = field(default_factory=dict)
+    """The variables of its Compose service, which `env_files` and `env` override."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -48,6 +48,8 @@ def read_inputs(root: Path, modules: Iterable[Path]) -> PlanInputs:
                 stacks.setdefault(files, []).append(_argument(call, 0, "service"))
             elif name == "service":
                 found.files += _of_service(call, root / (_argument(call, None, "folder") or ""))
+                paths = _argument(call, None, "env_files") or ()
+                found.files += (Input("env file", str(root / each), "") for each in paths)
     for files, services in stacks.items():
         # The runner reports the errors of the stack, and refuses what planc.yaml does not allow.
         selection = Selection(only=services)

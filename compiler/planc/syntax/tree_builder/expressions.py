@@ -25,6 +25,7 @@ class Expressions(BuilderBase):
 
     soft_name = name
     operation_word = name
+    variable_word = name
     id = name
 
     def plain(self, span: Span, children: Children) -> n.Name:

@@ -31,6 +31,13 @@ def render_headers(headers: Mapping[Any, Any], scope: Scope) -> dict[str, str]:
     return dict(zip(distinct_names(headers, scope, str.lower), values, strict=True))
 
 
+def commands_in(setting: Any) -> list[Any]:
+    """Return the commands of a setting that can be repeated, such as `setup`."""
+    if setting is None:
+        return []
+    return list(setting) if isinstance(setting, list | tuple) else [setting]
+
+
 def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:
     """Split a command as a shell would, and substitute its values afterwards.
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
-from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
 from planc_runtime.errors import BuildFailed
@@ -34,10 +34,19 @@ _USE_A_SHELL = """a command has no shell; for one, write `build command "sh -c '
 def build_once(service: Service, config: ScenarioConfig) -> None:
     """Run a service's build, or repeat its result in this run. Raises BuildFailed."""
     subject = f"{config.line(service.location)}: the build of service {service.name!r}"
-    argv = _arguments(service, subject)
-    if argv in config.built:
-        return
-    key = repr((config.options.run_id or os.urandom(8), argv))
+    commands = [_arguments(each, subject) for each in commands_in(service.build_command)]
+    for index, argv in enumerate(commands):
+        # A command that one service repeats runs again.
+        step = (str(commands[:index].count(argv)), *argv)
+        if step not in config.built:
+            key = repr((config.options.run_id or os.urandom(8), step))
+            _run_once(service, argv, key, subject, config)
+            config.built.add(step)
+
+
+def _run_once(
+    service: Service, argv: tuple[str, ...], key: str, subject: str, config: ScenarioConfig
+) -> None:
     record = config.root / _RECORDS / f"{hashlib.sha256(key.encode()).hexdigest()[:20]}.json"
     if (result := _read(record)) is None:
         program = _program(service, argv[0], config.root, subject)
@@ -53,12 +62,11 @@ def build_once(service: Service, config: ScenarioConfig) -> None:
     if result.failure:
         message = f"{subject} failed: `{redacted(shlex.join(argv))}` {result.failure}"
         raise BuildFailed(message, help=_excerpt(result.output, config.folder / "build.log"))
-    config.built.add(argv)
 
 
-def _arguments(service: Service, subject: str) -> tuple[str, ...]:
+def _arguments(command: object, subject: str) -> tuple[str, ...]:
     try:
-        argv = render_argv(service.build_command, Scope())
+        argv = render_argv(command, Scope())
     except ValueError:
         argv = ()
     if not argv:

@@ -47,7 +47,7 @@ def lower_service(declared: Service, stack: Stack, source: StackService) -> Serv
     return replace(
         declared,
         container=_overridden(_container(stack, source), declared.container),
-        env={**settings["environment"], **declared.env},
+        compose_env=settings["environment"],
         ports=ports,
         published={
             int(each["published"]): int(each["target"])

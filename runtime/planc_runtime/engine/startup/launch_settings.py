@@ -118,7 +118,10 @@ class LaunchBuilder:
         folder = self.config.root / service.folder
         if node.external:
             # Clients take their credentials from the environment that the plan states.
-            env = render_templates(service.env, scope)
+            env = self._environment(service, render_templates(service.env, scope))
+            # A bundled library leaves the credentials empty that no parameter sets.
+            unset = {name for name, value in credential_variables(env).items() if not value}
+            env = {name: value for name, value in env.items() if name not in unset}
             if isinstance(self.world, InjectsThroughHooks):
                 # The password of a running server must not have to be in the plan.
                 env = credential_variables(os.environ) | env
@@ -133,10 +136,9 @@ class LaunchBuilder:
             path=tuple(
                 dict.fromkeys([folder, self.config.plan_folder, *project_path(self.config.root)])
             ),
-            env={
-                **render_templates(service.env, scope),
-                **(render_templates(plant.env, scope) if plant else {}),
-            },
+            env=self._environment(
+                service, render_templates({**service.env, **(plant.env if plant else {})}, scope)
+            ),
             files={
                 **render_templates(service.files, scope),
                 **copies.texts,
@@ -174,6 +176,14 @@ class LaunchBuilder:
         from planc_runtime.engine.startup.sandbox_settings import sandbox_of
 
         return sandbox_of(node, service, self.world, self.clusters, self.config.root)
+
+    def _environment(self, service: Service, declared: dict[str, str]) -> dict[str, str]:
+        from_files = {}
+        if service.env_files:
+            from planc_runtime.engine.startup.env_file_reader import variables_from_files
+
+            from_files = variables_from_files(service, declared, self.config)
+        return {**service.compose_env, **from_files, **declared}
 
     def _argv(
         self, service: Service, plant: PlantedBug | None, scope: Scope

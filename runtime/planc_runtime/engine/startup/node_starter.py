@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
-from planc_runtime.engine.nodes.template_rendering import render_argv
+from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import log_tail
@@ -19,8 +21,12 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.interfaces.backend import HasImages
-from planc_runtime.plan.excerpts import redacted
+from planc_runtime.plan.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.lifecycle_settings import Dependency
+from planc_runtime.plan.scope import Scope
+
+SETUP_TIMEOUT = 1200.0
+"""The time limit of each setup command in seconds. No other limit has started yet."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +79,7 @@ class NodeStarter:
         return isinstance(world, HasImages) and world.uses_image(node.service.name)
 
     async def _set_up(self, node: ClusterNode) -> None:
-        """Run the service's set-up command, once, before the node's first start."""
+        """Run the service's setup commands, once and in order, before the node's first start."""
         if node.service.setup is None or node.launch is None or node.starts or node.external:
             return
         if traits_of(self.topology.world.name).simulated:
@@ -83,25 +89,41 @@ class NodeStarter:
                 self.topology.world.name, f"run the setup command of service {node.service.name!r}"
             )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
+        for command in commands_in(node.service.setup):
+            await self._run_setup(node, command, scope)
+
+    async def _run_setup(self, node: ClusterNode, command: object, scope: Scope) -> None:
+        assert node.launch is not None
+        subject = f"the setup command of node {node.display_name}"
+        where = self.config.line(node.service.location)
         try:
-            program, *rest = render_argv(node.service.setup, scope)
+            program, *rest = render_argv(command, scope)
+        except ValueError:
+            message = f"{where}: {subject} is empty or has an unclosed quote"
+            raise CannotRun(message, help="correct it") from None
+        shown = f"`{excerpt(shlex.join((program, *rest)))}`"
+        try:
             if node.launch.container is None and not self._uses_image(node):
                 program = program_of(node.service, program, self.config.root)
             argv = (program, *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
-            result = await self.commands.run_on_node(node, argv)
+            async with asyncio.timeout(SETUP_TIMEOUT):
+                result = await self.commands.run_on_node(node, argv)
         except StepFailed as error:
+            raise CannotRun(f"{subject}: {error.message}") from None
+        except TimeoutError:
             raise CannotRun(
-                f"the setup command of node {node.display_name}: {error.message}"
+                f"{subject}, {shown}, did not end within {SETUP_TIMEOUT:g} s",
+                help=f"{where}: `setup` must exit; a server belongs in `command`",
             ) from None
         if result["exit"] != 0:
-            output = redacted(result["errors"] or result["output"]).strip()
+            # Many tools write warnings to one stream, and the cause to the other.
+            streams = (result[name].strip() for name in ("output", "errors"))
+            output = long_excerpt("\n".join(filter(None, streams)))
             late_file = next((name for name in node.launch.files if name in output), "")
             raise CannotRun(
-                f"the setup command of node {node.display_name} ended with {result['exit']}: "
-                f"{output}",
+                f"{subject}, {shown}, ended with {result['exit']}: {output}",
                 help=late_file
-                and f"{self.config.line(node.service.location)}: "
-                f"{late_file} is written after `setup`; "
+                and f"{where}: {late_file} is written after `setup`; "
                 "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
             )

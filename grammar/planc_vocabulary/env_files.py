@@ -1,0 +1,109 @@
+"""Reader of the dotenv files that a service names with `env from`.
+
+Compose has a dialect of its own, which `compose.env_file` reads: it also has `NAME: value`, `$$`,
+and operators such as `${NAME:?message}`, which python-dotenv rejects or reads differently.
+"""
+
+from __future__ import annotations
+
+import io
+import re
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import NamedTuple
+
+from dotenv.parser import parse_stream
+from dotenv.variables import parse_variables
+
+MAX_BYTES = 2**20
+_BARE_REFERENCE = re.compile(r"(?<![$\\])\$([A-Za-z_]\w*)", re.ASCII)
+_SYNTAX = "write one `NAME=value` per line, close each quote, and start a comment with `#`"
+
+
+class BadEnvFile(Exception):
+    """A file that cannot be used. The message never quotes it, because values may be secret."""
+
+    def __init__(self, line: int, message: str, help: str) -> None:
+        super().__init__(message)
+        self.line = line
+        self.help = help
+
+    def about(self, path: str) -> str:
+        return f"line {self.line} of `{path}` {self}" if self.line else f"`{path}` {self}"
+
+
+class Assignment(NamedTuple):
+    name: str
+    value: str
+    line: int
+    is_literal: bool = False
+    """True in single quotes, where `$` has no meaning."""
+
+
+def read_text(path: Path) -> str:
+    """Return the text of a file in the encodings that editors write. Raises BadEnvFile."""
+    try:
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+    except OSError as error:
+        help = "create the file, or correct the path after `env from`"
+        raise BadEnvFile(0, f"cannot be read: {error.strerror}", help) from None
+    if len(data) > MAX_BYTES:
+        raise BadEnvFile(0, "is larger than 1 MiB", "pass large values as files")
+    try:
+        text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
+    except UnicodeDecodeError:
+        text = "\0"
+    if "\0" in text:
+        raise BadEnvFile(0, "is not UTF-8 text", "save the file as UTF-8")
+    return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
+    """Return the variables of a file in order, not yet expanded. Raises BadEnvFile."""
+    found = []
+    for name, value, (source, first_line), is_error in parse_stream(io.StringIO(text)):
+        line = first_line + source[: len(source) - len(source.lstrip())].count("\n")
+        if is_error and not skips_errors:
+            raise BadEnvFile(line, "is not of the form NAME=value", _SYNTAX)
+        if name and value is not None:
+            written = source.partition("=")[2]
+            # Older versions of python-dotenv take a comment after an empty value for the value.
+            is_empty = written.lstrip(" \t").startswith("#") and written[0] != "#"
+            is_literal = written.lstrip().startswith("'")
+            found.append(Assignment(name, "" if is_empty else value, line, is_literal))
+    return found
+
+
+def valid_assignments(path: Path) -> list[Assignment]:
+    """Return what can be read of a file that may be missing or malformed."""
+    try:
+        return assignments(read_text(path), skips_errors=True)
+    except BadEnvFile:
+        return []
+
+
+def expanded(
+    lines: Iterable[Assignment], overrides: Mapping[str, str], inherited: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the values that some lines assign. Raises BadEnvFile.
+
+    A reference sees `overrides`, then earlier lines, then `inherited`.
+    """
+    found: dict[str, str] = {}
+    visible, size = {**inherited, **overrides}, 0
+    for name, value, line, is_literal in lines:
+        pieces = []
+        for piece in (value,) if is_literal else _pieces(value, visible):
+            if (size := size + len(piece)) > MAX_BYTES:
+                raise BadEnvFile(line, "expands to more than 1 MiB", "shorten its variables")
+            pieces.append(piece)
+        found[name] = "".join(pieces)
+        visible[name] = overrides.get(name, found[name])
+    return found
+
+
+def _pieces(value: str, visible: Mapping[str, str]) -> Iterable[str]:
+    # Most loaders also expand `$NAME`. An unknown name stays, because it may be part of a password.
+    braced = _BARE_REFERENCE.sub(lambda m: f"${{{m[1]}}}" if m[1] in visible else m[0], value)
+    return (atom.resolve(visible) for atom in parse_variables(braced))
