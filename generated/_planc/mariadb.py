@@ -149,12 +149,32 @@ mariadb = planc.service(
     ),
     user="mysql",
     env={
-        "MARIADB_USER": "planc",
-        "MARIADB_DATABASE": "planc",
+        "MARIADB_USER": planc.text(planc.var("param")["user"]),
+        "MARIADB_PASSWORD": planc.text(planc.var("param")["password"]),
+        "MARIADB_ROOT_PASSWORD": planc.text(
+            planc.if_else(
+                planc.var("param")["user"] == "root",
+                planc.var("param")["password"],
+                "",
+            ),
+        ),
+        "MARIADB_DATABASE": planc.text(planc.var("param")["database"]),
     },
     files={
         "init.sql": planc.text(
-            "set sql_log_bin = 0;\ncreate database if not exists planc;\ncreate user if not exists planc, root@'%';\ngrant all on planc.* to planc;\ngrant process, slave monitor on *.* to planc;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int) engine = InnoDB;\nset global read_only = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global rpl_semi_sync_master_enabled = ",
+            "set sql_log_bin = 0;\ncreate database if not exists `",
+            planc.var("param")["database"],
+            "`;\nset @new = concat('create user if not exists `",
+            planc.var("param")["user"],
+            "` identified by ', quote(convert(from_base64('",
+            planc.base64(planc.var("param")["password"]),
+            "') using utf8mb4)));\nprepare new_user from @new;\nexecute new_user;\ncreate user if not exists root@'%';\ngrant all on `",
+            planc.var("param")["database"],
+            "`.* to `",
+            planc.var("param")["user"],
+            "`;\ngrant process, slave monitor on *.* to `",
+            planc.var("param")["user"],
+            "`;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int) engine = InnoDB;\nset global read_only = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global rpl_semi_sync_master_enabled = ",
             planc.if_else(
                 planc.both(
                     planc.var("param")["semi_sync"],
@@ -172,6 +192,9 @@ mariadb = planc.service(
         "flush_log_at_trx_commit": 1,
         "sync_binlog": 1,
         "semi_sync": False,
+        "database": "planc",
+        "user": "planc",
+        "password": "",
     },
     needs=[
         planc.binary("mariadbd", path="/usr/sbin/mariadbd", package="mariadb-server"),
@@ -237,17 +260,42 @@ mysql = planc.service(
         "/db",
     ),
     env={
-        "MYSQL_USER": "planc",
-        "MYSQL_DATABASE": "planc",
+        "MYSQL_USER": planc.text(planc.var("param")["user"]),
+        "MYSQL_PASSWORD": planc.text(planc.var("param")["password"]),
+        "MYSQL_ROOT_PASSWORD": planc.text(
+            planc.if_else(
+                planc.var("param")["user"] == "root",
+                planc.var("param")["password"],
+                "",
+            ),
+        ),
+        "MYSQL_DATABASE": planc.text(planc.var("param")["database"]),
     },
     files={
-        "init.sql": "set sql_log_bin = 0;\ncreate database if not exists planc;\ncreate user if not exists planc, root@'%';\ngrant all on planc.* to planc;\ngrant process, replication client on *.* to planc;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int);\nset @replica = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global read_only = @replica;\n",
+        "init.sql": planc.text(
+            "set sql_log_bin = 0;\ncreate database if not exists `",
+            planc.var("param")["database"],
+            "`;\nset @new = concat('create user if not exists `",
+            planc.var("param")["user"],
+            "` identified by ', quote(convert(from_base64('",
+            planc.base64(planc.var("param")["password"]),
+            "') using utf8mb4)));\nprepare new_user from @new;\nexecute new_user;\ncreate user if not exists root@'%';\ngrant all on `",
+            planc.var("param")["database"],
+            "`.* to `",
+            planc.var("param")["user"],
+            "`;\ngrant process, replication client on *.* to `",
+            planc.var("param")["user"],
+            "`;\ngrant all on *.* to root@'%';\ncreate table if not exists mysql.planc_promoted (id int);\nset @replica = @@server_id > 1 and not exists (select 1 from mysql.planc_promoted);\nset global read_only = @replica;\n",
+        ),
     },
     ports={"sql": 3306},
     params={
         "isolation": "REPEATABLE-READ",
         "flush_log_at_trx_commit": 1,
         "sync_binlog": 1,
+        "database": "planc",
+        "user": "planc",
+        "password": "",
     },
     needs=[
         planc.binary("mysqld", package="conda-forge::mysql-server"),

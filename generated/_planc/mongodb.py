@@ -37,6 +37,9 @@ mongodb = planc.service(
         "read_concern": "linearizable",
         "election_timeout_ms": 2000,
         "config": "",
+        "user": "",
+        "password": "",
+        "database": "",
     },
     needs=[
         planc.binary("mongod", package="conda-forge::mongodb"),

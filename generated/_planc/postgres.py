@@ -179,21 +179,34 @@ postgres = planc.service(
             "",
         ),
     ),
-    setup=planc.text(
-        "sh -c 'if [ ",
-        planc.var("node")["index"],
-        ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
-        planc.var("port")["sql"],
-        " -h ",
-        planc.peers(
-            planc.text(planc.if_else(planc.var("index") == 1, planc.var("ip"), "")),
-            "",
+    setup=[
+        planc.text(
+            "sh -c 'if [ ",
+            planc.var("node")["index"],
+            ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
+            planc.var("port")["sql"],
+            " -h ",
+            planc.peers(
+                planc.text(planc.if_else(planc.var("index") == 1, planc.var("ip"), "")),
+                "",
+            ),
+            "\n             do sleep 0.1; done; fi' ",
+            planc.var("node")["data"],
+            "/pg",
         ),
-        "\n             do sleep 0.1; done; fi' ",
-        planc.var("node")["data"],
-        "/pg",
-    ),
+        planc.text(
+            'sh -c \'quoted() { printf "\\042%s\\042" "$(printf %s "$1" | sed "s/\\x22/&&/g")"; }\n             role=${POSTGRES_USER:-postgres}; name=${POSTGRES_DB:-$role}\n             [ ',
+            planc.var("node")["index"],
+            ' = 1 ] && [ "$role $name" != "postgres postgres" ] || exit 0\n             { [ "$role" = postgres ] || echo "create role $(quoted "$role") superuser login"\n             [ "$name" = postgres ] || echo "create database $(quoted "$name") owner $(quoted "$role")"\n             } | postgres --single -D "$0" -c exit_on_error=on postgres\' ',
+            planc.var("node")["data"],
+            "/pg",
+        ),
+    ],
     user="postgres",
+    env={
+        "POSTGRES_USER": planc.text(planc.var("param")["user"]),
+        "POSTGRES_DB": planc.text(planc.var("param")["database"]),
+    },
     files={"hba.conf": "host all,replication all all trust"},
     ports={"sql": 5432},
     params={
@@ -201,6 +214,8 @@ postgres = planc.service(
         "synchronous_commit": "on",
         "synchronous_standby_names": "",
         "fsync": "on",
+        "user": "",
+        "database": "",
     },
     needs=[
         planc.binary(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from functools import partial
 from typing import Any
@@ -17,10 +17,11 @@ DEADLINE = 30
 _CANNOT_CONNECT = 2003
 _FOLLOW_MARIADB = (
     "change master to master_host = %s, master_port = %s, master_user = 'root', "
-    "master_use_gtid = slave_pos, master_connect_retry = 1"
+    "master_password = %s, master_use_gtid = slave_pos, master_connect_retry = 1"
 )
 _FOLLOW_MYSQL = (
     "change replication source to source_host = %s, source_port = %s, source_user = 'root', "
+    "source_password = %s, get_source_public_key = 1, "
     "source_auto_position = 1, source_connect_retry = 1, source_retry_count = 86400"
 )
 
@@ -30,21 +31,25 @@ def form(first: Any) -> None:
     [node] = first
     if node.external:
         return  # Its chart or its operator sets up the replication.
-    port = node.placement.ports["sql"]
+    port, root = node.placement.ports["sql"], _root(node.launch.env)
     for peer in node.launch.info.peers:
         if peer.name == node.name or peer.ports.get("sql") != port:
             continue
         try:
-            replica = connect(peer.address, port, Credentials("root"))
+            replica = connect(peer.address, port, root)
         except pymysql.OperationalError as error:
             if error.args[0] == _CANNOT_CONNECT:
                 continue  # A spare node does not run yet.
             raise
         with closing(replica):
             follow = _FOLLOW_MARIADB if "MariaDB" in replica.get_server_info() else _FOLLOW_MYSQL
-            first_row(replica, follow, node.placement.address, port)
+            first_row(replica, follow, node.placement.address, port, root.password)
             first_row(replica, "start replica")
             _until(partial(is_linked, replica), f"{peer.name} did not connect to its primary")
+
+
+def _root(env: Mapping[str, str]) -> Credentials:
+    return of_mysql({name: value for name, value in env.items() if name.endswith("_ROOT_PASSWORD")})
 
 
 class Admin:
@@ -53,9 +58,8 @@ class Admin:
 
     def promote(self) -> None:
         endpoint = self._endpoint
-        passwords = {k: v for k, v in endpoint.env.items() if k.endswith("_ROOT_PASSWORD")}
         try:
-            replica = connect(endpoint.address, endpoint.port, of_mysql(passwords))
+            replica = connect(endpoint.address, endpoint.port, _root(endpoint.env))
         except pymysql.OperationalError as error:
             raise ConnectionRefusedError(str(error)) from error
         with closing(replica):

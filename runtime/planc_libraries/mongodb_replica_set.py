@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
@@ -37,9 +38,22 @@ async def form(first: Any) -> None:
         config = {"_id": "planc", "members": members, "settings": settings}
         await connections[0].admin.command("replSetInitiate", config)
         await retry("form the replica set", partial(_is_formed, connections), DEADLINE)
+        if info.params.get("user"):
+            await _create_user(connections, info.params)
     finally:
         for connection in connections:
             await connection.close()
+
+
+async def _create_user(connections: list[Connection], params: Mapping[str, Any]) -> None:
+    """A driver looks the user up in the database of its URL, unless that has `authSource`."""
+    roles = [{"role": "root", "db": "admin"}]
+    for connection in connections:
+        if (await connection.admin.command("hello"))["isWritablePrimary"]:
+            for name in {"admin", params["database"] or "admin"}:
+                await connection[name].command(
+                    "createUser", params["user"], pwd=params["password"], roles=roles
+                )
 
 
 async def _is_formed(connections: list[Connection]) -> bool:
