@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from planc import pipeline
+from planc.cli.main import main
 from planc_runtime.engine.startup import node_starter
 from planc_vocabulary.env_files import assignments, expanded, read_text
 from planc_vocabulary.secret_variables import candidates_in_file, secrets_among
@@ -165,3 +167,22 @@ def test_a_setup_that_never_ends_is_an_error(project, monkeypatch):
     monkeypatch.setattr(node_starter, "SETUP_TIMEOUT", 0.2)
     text = app('setup "ls nowhere"') + 'extend c { setup "true"\n setup "sleep 1000" }\n'
     assert "did not end within 0.2 s" in project.run(text, "expect n1.running", "local").because
+
+
+@pytest.mark.process
+def test_a_diff_names_the_changed_line_and_file_but_no_value(project, capsys):
+    def write(seed: str) -> None:
+        text = app('setup "migrate"', f'setup "{seed}"', 'env from ".env"')
+        Path("plans/p.plan").write_text(f'plan "p"\n{text}scenario "s" {{ expect n1.running }}\n')
+        Path(".env").write_text(f"TOKEN=s3cr3t-{seed}\n")
+
+    write("seed")
+    identity = "-c user.name=planc -c user.email=planc@example.com"
+    for command in ("init -q", "add .", f"{identity} commit -qm first"):
+        subprocess.run(["git", *command.split()], check=True)
+    write("other")
+    main(["diff", "--against", "HEAD"])
+    output = capsys.readouterr().out
+    assert '"seed" -> "other"' in output
+    assert "the env file .env" in output
+    assert "s3cr3t" not in output

@@ -5,6 +5,7 @@ client.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from itertools import zip_longest
 from math import inf
 from typing import Any
 
@@ -292,12 +293,23 @@ def mix_text(part: m.Workload) -> str:
 # --- services, clients --------------------------------------------------------------------------
 
 
+def _compare_commands(differ: Differ, old: m.Service, new: m.Service, field: str) -> None:
+    """Compare the lines of a setting that can be repeated, by their position."""
+    settings = (getattr(each, field) for each in (old, new))
+    lines = (each.items if isinstance(each, m.ListOf) else (each,) for each in settings)
+    subject = f"`{field.replace('_', ' ')}` of `{new.name}`"
+    for before, after in zip_longest(*lines):
+        sides = old.changed(**{field: before}), new.changed(**{field: after})
+        compare_attribute(differ, "service", subject, *sides, field)
+
+
 def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     name = f"`{new.name}`"
-    for field in ("command", "python", "cwd", "setup", "user", "status", "metrics", "stop"):
+    for field in ("command", "python", "cwd", "user", "status", "metrics", "stop"):
         compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
     compare_attribute(differ, "service", f"`entrypoint` of {name}", old, new, "entrypoint")
-    compare_attribute(differ, "service", f"`build command` of {name}", old, new, "build_command")
+    for field in ("setup", "build_command"):
+        _compare_commands(differ, old, new, field)
     before, after = old.image, new.image
     if before and after and before.context is not None and before.context == after.context:
         for field in ("dockerfile", "target"):
@@ -314,8 +326,8 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
         ("`env from`", old.env_files, new.env_files),
     ):
         if earlier != later:
-            texts = (", ".join(earlier) or "none", ", ".join(later) or "none")
-            differ.add(DIFFERENT, "service", f"{what} of {name}", old, new, texts=texts)
+            shown = (", ".join(earlier) or "none", ", ".join(later) or "none")
+            differ.add(DIFFERENT, "service", f"{what} of {name}", old, new, texts=shown)
     if old.sandbox != new.sandbox:
         was, now = ("on" if each.sandbox else "off" for each in (old, new))
         differ.add(DIFFERENT, "service", f"`sandbox` of {name}", old, new, texts=(was, now))
