@@ -76,7 +76,8 @@ def test_every_capability_is_exercised_by_the_suite() -> None:
 
     # The faults of pods need a release, so tests/kubernetes has their tests.
     # The clients hang up without calling the backend, so scenarios test that.
-    assert exercised == set(CAPABILITIES) - set(WITHOUT_PODS) - {"hang_up"}
+    # Only `local` has a sandbox, and tests/lifecycle has its tests.
+    assert exercised == set(CAPABILITIES) - set(WITHOUT_PODS) - {"hang_up", "sandbox"}
 
 
 def test_the_table_knows_every_backend_of_the_release() -> None:

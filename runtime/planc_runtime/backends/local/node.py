@@ -149,7 +149,7 @@ class LocalNode:
     def _shared_folders(self, launch: Launch) -> list[str]:
         """Return the folders in which a node may keep data, although they are not its disk."""
         if launch.sandbox is not None:
-            return ["/"]
+            return ["/", os.path.realpath(launch.sandbox.project)]
         return [os.path.realpath(each) for each in (*launch.path, launch.cwd) if each]
 
     async def stop(self) -> Evidence:

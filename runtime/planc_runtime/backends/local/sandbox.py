@@ -29,7 +29,7 @@ class LocalSandbox:
         self._rpc, self._pid_of = rpc, pid_of
         self._store = directory.resolve() / _STORE
         named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
-        needed = [os.path.realpath(each) for each in named if os.path.isdir(each)]
+        needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
         try:
             layers, self._descriptors = rpc.exchange(
                 "create_view", store=str(self._store), real=str(self._store.parent), needed=needed

@@ -69,7 +69,7 @@ class VersionBuilder:
         # The search paths matter only if the node runs this host's files.
         paths = (launch.path, launch.programs) if image is None or python else ()
         program = (launch.argv, launch.extra_args, python, paths, launch.cwd, launch.user)
-        return (*program, launch.env, launch.files, launch.modes, container)
+        return (*program, launch.env, launch.files, launch.modes, launch.sandbox, container)
 
     def _container(self, service: Service, changes: Version) -> Container | None:
         container, scope = service.container, self.context.scope()

@@ -290,7 +290,9 @@ class WriteInterceptor:
 @lru_cache(maxsize=1024)
 def _is_data(path: str, shared: tuple[str, ...]) -> bool:
     """Return False for the node's log, its coverage, and the caches of its tools."""
-    folders = (each for each in Path(path).parents if f"{each.parent}/".startswith(shared))
+    # A project may itself be in a cache folder.
+    inner = Path(max(filter(path.startswith, shared), key=len))
+    folders = (each for each in Path(path).parents if inner in each.parents)
     is_output = is_in_scenario_folder(Path(path)) or any(map(is_cache_folder, folders))
     return os.path.isfile(path) and not is_output and not path.startswith(("/proc/", "/sys/"))
 

@@ -67,6 +67,10 @@ def _build_and_send(store: str, real: str, needed: Sequence[str], to: socket.soc
         os._exit(0)
 
 
+class _NotShown(OSError):
+    """A folder without which the view is useless got no overlay."""
+
+
 class _Builder:
     def __init__(self, store: str, real: str, needed: Sequence[str]) -> None:
         self._store, self._real, self._needed = store, real, (real, *needed)
@@ -95,7 +99,7 @@ class _Builder:
     def _show(self, path: str) -> None:
         if path in _OF_KERNEL:
             namespaces.bind(path, self._root + path, recursive=True)
-            if is_below(_SHARED_MEMORY, path) and not os.path.islink(_SHARED_MEMORY):
+            if is_below(_SHARED_MEMORY, path) and _is_plain_folder(_SHARED_MEMORY):
                 self._show(_SHARED_MEMORY)
             return
         try:
@@ -108,9 +112,11 @@ class _Builder:
                 self._show_file(path)
             elif stat.S_ISLNK(mode):
                 os.symlink(os.readlink(path), self._root + path)
+        except _NotShown:
+            raise
         except OSError as error:
-            if self._leads_to(path, self._needed) or path == _SHARED_MEMORY:
-                raise OSError(error.errno, error.strerror, f"an overlay of {path}") from None
+            if any(e == path or is_below(e, path) for e in (*self._needed, _SHARED_MEMORY)):
+                raise _NotShown(error.errno, error.strerror, f"an overlay of {path}") from None
 
     def _show_folder(self, path: str) -> None:
         below = self._mounts.below(path)
@@ -125,7 +131,9 @@ class _Builder:
             return
         self._layers[path] = f"{layer}/{overlay.CHANGES}"
         for each in below:
-            self._show(each)
+            # The path of a hidden mount may now have a link, which would lead out of the view.
+            if _is_plain_folder(os.path.dirname(each)):
+                self._show(each)
 
     def _assemble(self, path: str, names: Sequence[str]) -> None:
         """Show a new folder with each of the entries of the real one."""
@@ -178,13 +186,14 @@ class _Builder:
                 os.makedirs(copy, exist_ok=True)
                 _imitate(copy, os.stat(real))
 
-    @staticmethod
-    def _leads_to(path: str, folders: Sequence[str]) -> bool:
-        return any(each == path or is_below(each, path) for each in folders)
+
+def _is_plain_folder(path: str) -> bool:
+    return os.path.isdir(path) and os.path.realpath(path) == path
 
 
 def _imitate(path: str, original: os.stat_result) -> None:
     with contextlib.suppress(OSError):
         os.chown(path, original.st_uid, original.st_gid)
-    os.chmod(path, stat.S_IMODE(original.st_mode))
+    # The owner must be able to remove what a killed run leaves behind.
+    os.chmod(path, stat.S_IMODE(original.st_mode) | stat.S_IRWXU * stat.S_ISDIR(original.st_mode))
     os.utime(path, ns=(original.st_atime_ns, original.st_mtime_ns))

@@ -1,0 +1,244 @@
+"""Tests of the setting `sandbox`. All sockets and data files belong to the test."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import socket
+import sqlite3
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from planc.cli.main import main
+from planc_runtime.linux.detection import network_mode
+
+pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
+
+USER = 54321
+APP = Path(__file__).with_name("sandbox_app.py")
+CLIENT = 'client app over tcp on port line { say(text) line "{text}" returns reply }\n'
+
+
+def server(name: str, addresses: str, *lines: str, port: int = 3000) -> str:
+    settings = [f'command "python3 app.py {addresses}"', f'env PORT = "{port}"', *lines]
+    probe = [f"ports line {port}", "ready tcp on line within 60s"]
+    return "\n".join([f"service {name} {{", *settings, *probe, "}\n"])
+
+
+def says(node: str, text: str, reply: str) -> str:
+    return f'expect call app.say("{text}") on {node} has value == "{reply}"'
+
+
+WEB = server("web", "127.0.0.1", "sandbox")
+ONE = "cluster c { nodes 1 of web }\n"
+
+PLAN = f"""plan "Sandbox"
+{CLIENT}
+client tables over sql "planc_libraries.sqlite_copy" {{
+  connect files node.files, database "HOME/home.db"
+  rows() query "select count(*) from notes" returns rows[0][0]
+}}
+{server("web", "127.0.0.1", "sandbox", 'setup "sh prepare.sh"')}
+{server("six", "::1", "sandbox")}
+{server("mapped", "::ffff:127.0.0.1", "sandbox")}
+{server("both", "::1 127.0.0.1 {node.ip}", "sandbox")}
+{server("store", "0.0.0.0", 'cwd "{project}"', port=5432)}
+service made {{
+  sandbox
+  command "./made.sh"
+  ready   exec "test -e made.txt" within 60s
+}}
+
+scenario "files" {{
+  cluster c {{ nodes 1 of web as w }}
+  cluster d {{ nodes 1 of made as m
+    depends on c }}
+  {says("w", "add db.sqlite3", "2")}
+  {says("w", "add ~/home.db", "1")}
+  {says("w", "add OTHER/db.sqlite3", "2")}
+  {says("w", "add linked.db", "3")}
+  {says("w", "add {w.data}/own.db", "1")}
+  {says("w", "unix project.sock", "Connection refused")}
+  {says("w", "unix OTHER/other.sock", "Connection refused")}
+  {says("w", "own_unix own.sock", "connected")}
+  expect count(files(w, "own.db")) == 1
+  expect exec "sh -c 'ls uploads; cat made.txt'" on w has output == "new\\nmade\\n"
+  expect exec "python3 inspect_node.py {{w.data}}" on w has output contains "/home.db"
+  crash w
+  expect call tables.rows() on w has value == 1
+  start w
+  {says("w", "add db.sqlite3", "3")}
+}}
+
+scenario "network" {{
+  cluster s {{ nodes 1 of store as db }}
+  cluster c {{
+    nodes 1 of web as w
+    nodes 1 of six as v
+    nodes 1 of mapped as m
+    nodes 1 of both as b
+    depends on s
+  }}
+  {says("w", "add db.sqlite3", "2")}
+  {says("w", "listen_again 127.0.0.1", "Address already in use")}
+  {says("v", "listen_again ::1", "Address already in use")}
+  {says("v", "ask ::1 3000", "::1")}
+  {says("w", "ask localhost 3000", "127.0.0.1")}
+  {says("w", "ask localhost 5432", "{w.ip}")}
+  cut connections of w
+  {says("w", "ask localhost 5432", "Software caused connection abort")}
+  {says("w", "ask localhost 5432", "{w.ip}")}
+  isolate db
+  {says("w", "ask localhost 5432", "timeout")}
+  heal
+  {says("w", "ask localhost 5432", "{w.ip}")}
+  crash db
+  {says("v", "ask localhost 5432", "Connection refused")}
+}}
+"""
+PREPARE = """set -e
+rm -r uploads; mkdir uploads; touch uploads/new
+echo changed >>.env
+mkdir -p ~/go/module; touch ~/go/module/file; chmod a-w ~/go/module
+printf '#!/bin/sh\\necho made >made.txt; exec sleep 1000\\n' >made.sh; chmod +x made.sh
+"""
+INSPECT = """import os, sys
+from planc_runtime.backend_support.node_inspector import NodeInspector
+data = os.path.realpath(sys.argv[1])
+address = f"{os.path.dirname(os.path.dirname(data))}/inspections.sock/w"
+print([each.path for each in NodeInspector(address).sqlite_files([])])
+"""
+
+
+@pytest.fixture(autouse=True)
+def _require_sandbox() -> None:
+    if reason := network_mode.select().missing.get("sandbox"):
+        pytest.skip(reason)
+
+
+@pytest.fixture
+def folder() -> Iterator[Path]:
+    """A folder that any user can reach, unlike `tmp_path`."""
+    with tempfile.TemporaryDirectory(prefix="planc-") as name:
+        yield Path(name).resolve()
+
+
+def contents(folder: Path) -> dict[Path, bytes]:
+    own = {"reports", "generated", ".planc", ".cache", "__pycache__", ".pytest_cache"}
+    files = (e for e in folder.rglob("*") if e.is_file() and own.isdisjoint(e.parts))
+    return {each: each.read_bytes() for each in files}
+
+
+def make_database(file: Path) -> None:
+    with contextlib.closing(sqlite3.connect(file)) as database:
+        database.executescript("create table notes (text); insert into notes values ('real')")
+
+
+@pytest.mark.parametrize("user", [None, USER], ids=["this user", "ordinary user"])
+def test_nodes_work_as_usual_and_leave_the_real_files_and_sockets_alone(folder, user):
+    if user and os.geteuid() != 0:
+        pytest.skip("only root can change the user")
+    home, other = folder / "home", folder / "other"
+    root = home / "a, b:c"
+    for each in (root / "plans", root / "uploads", other):
+        each.mkdir(parents=True)
+    plan = PLAN.replace("HOME", str(home)).replace("OTHER", str(other))
+    files = {
+        "planc.yaml": "plans: plans\n",
+        "plans/p.plan": plan.replace("python3 inspect", f"{sys.executable} inspect"),
+        "app.py": APP.read_text(),
+        "prepare.sh": PREPARE,
+        "inspect_node.py": INSPECT,
+        ".env": "A=1\n",
+        "uploads/old": "",
+    }
+    for name, text in files.items():
+        (root / name).write_text(text)
+    make_database(root / "db.sqlite3")
+    make_database(other / "db.sqlite3")
+    (root / "linked.db").symlink_to(other / "db.sqlite3")
+    with socket.socket(socket.AF_UNIX) as first, socket.socket(socket.AF_UNIX) as second:
+        for listener, path in ((first, root / "project.sock"), (second, other / "other.sock")):
+            listener.bind(str(path))
+            listener.listen()
+        for path in (folder, *folder.rglob("*")) if user else ():
+            os.chown(path, user, user, follow_symlinks=False)
+        before = contents(folder)
+
+        ended = subprocess.run(
+            [sys.executable, "-m", "planc", "run", "--on", "local", "--fail-on-unavailable"],
+            cwd=root,
+            env={**os.environ, "HOME": str(home), "TMPDIR": str(folder)},
+            user=user,
+            group=user,
+            extra_groups=[] if user else None,
+            capture_output=True,
+            text=True,
+        )
+
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert "2 passed" in ended.stdout
+    assert contents(folder) == before
+    assert not list(root.glob("reports/**/sandbox"))
+
+
+@pytest.mark.parametrize(
+    ("file", "fault", "verdict"),
+    [
+        ("{n1.data}/own.db", "lose unsynced writes of n1; start n1", "passed"),
+        ("db.sqlite3", "lose unsynced writes of n1; start n1", "inconclusive"),
+        ("../outside.db", "lose unsynced writes of n1; start n1", "inconclusive"),
+        ("db.sqlite3", 'fill disk of n1; call app.say("add db.sqlite3") on n1', "inconclusive"),
+    ],
+)
+def test_a_disk_fault_never_passes_without_reaching_the_data(project, file, fault, verdict):
+    shutil.copy(APP, "app.py")
+    body = f"{says('n1', f'add {file}', '1')}; {fault}; expect n1.running"
+
+    summary = project.run(CLIENT + WEB + ONE, body, "local")
+
+    assert summary.verdict == verdict, summary.because
+
+
+@pytest.mark.parametrize("place", ["redirect", "loopback", "sim"])
+def test_a_node_never_runs_unprotected(project, monkeypatch, place):
+    if place != "sim":
+        monkeypatch.setenv(network_mode.VARIABLE, place)
+    service = 'service web {\nsandbox\npython "programs:server"\nsetup "touch made"\n}\n'
+
+    summary = project.run(service + ONE, "expect n1.running", "sim" if place == "sim" else "local")
+
+    assert summary.verdict == "skipped"
+    assert "cannot run a service in a `sandbox`" in summary.because
+    assert not Path("made").exists()
+
+
+def test_check_names_the_missing_sandbox(project, capsys):
+    plan = f'plan "p"\n{WEB}{ONE}scenario "s" {{ expect n1.running }}\n'
+    Path("plans/p.plan").write_text(plan)
+
+    main(["check", "--on", "sim"])
+
+    assert "cannot `sandbox`" in "".join(capsys.readouterr())
+
+
+def test_a_held_cluster_is_sandboxed_and_measured(project):
+    shutil.copy(APP, "app.py")
+    Path("plans/p.plan").write_text(f'library "p"\n{CLIENT}{WEB}{ONE}')
+
+    ended = subprocess.run(
+        [sys.executable, "-m", "planc", "up", "plans/p.plan", "--coverage"],
+        input=says("n1", "add db.sqlite3", "1") + "\nexit\n",
+        capture_output=True,
+        text=True,
+    )
+
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert not Path("db.sqlite3").exists()
+    assert 'hits="1"' in Path("reports/.up/p/coverage.xml").read_text().partition("app.py")[2]
