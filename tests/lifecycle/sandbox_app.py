@@ -10,8 +10,9 @@ import threading
 kept = {}
 
 
-def add(path):
-    with contextlib.closing(sqlite3.connect(os.path.expanduser(path))) as database, database:
+def add(name):
+    path = os.path.expandvars(os.path.expanduser(name))
+    with contextlib.closing(sqlite3.connect(path)) as database, database:
         database.execute("create table if not exists notes (text)")
         database.execute("insert into notes values ('new')")
         return database.execute("select count(*) from notes").fetchone()[0]

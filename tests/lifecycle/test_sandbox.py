@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
+from planc_runtime.engine.startup.sandbox_build_variables import NO_HOST
 from planc_runtime.linux.detection import network_mode
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
@@ -44,7 +45,7 @@ client tables over sql "planc_libraries.sqlite_copy" {{
   connect files node.files, database "HOME/home.db"
   rows() query "select count(*) from notes" returns rows[0][0]
 }}
-{server("web", "127.0.0.1", "sandbox", 'setup "sh prepare.sh"')}
+{server("web", "127.0.0.1", "sandbox", 'setup "sh prepare.sh"', 'env DATA = "{node.data}"')}
 {server("six", "::1", "sandbox")}
 {server("mapped", "::ffff:127.0.0.1", "sandbox")}
 {server("both", "::1 127.0.0.1 {node.ip}", "sandbox")}
@@ -63,7 +64,7 @@ scenario "files" {{
   {says("w", "add ~/home.db", "1")}
   {says("w", "add OTHER/db.sqlite3", "2")}
   {says("w", "add linked.db", "3")}
-  {says("w", "add {w.data}/own.db", "1")}
+  {says("w", "add $DATA/own.db", "1")}
   {says("w", "unix project.sock", "Connection refused")}
   {says("w", "unix OTHER/other.sock", "Connection refused")}
   {says("w", "own_unix own.sock", "connected")}
@@ -73,6 +74,7 @@ scenario "files" {{
   crash w
   expect call tables.rows() on w has value == 1
   start w
+  wait until ready(w) within 60s
   {says("w", "add db.sqlite3", "3")}
 }}
 
@@ -92,7 +94,13 @@ scenario "network" {{
   {says("w", "ask localhost 3000", "127.0.0.1")}
   {says("w", "ask localhost 5432", "{w.ip}")}
   cut connections of w
-  {says("w", "ask localhost 5432", "Software caused connection abort")}
+  expect call app.say("ask localhost 5432") on w has value contains "onnection"
+  {says("w", "ask localhost 5432", "{w.ip}")}
+  cut connections of w silently
+  {says("b", "ask localhost 5432", "{b.ip}")}
+  heal
+  wait until call app.say("peer") on w within 60s
+  expect call app.say("ask localhost 5432") on w has value contains "onnection"
   {says("w", "ask localhost 5432", "{w.ip}")}
   isolate db
   {says("w", "ask localhost 5432", "timeout")}
@@ -242,3 +250,22 @@ def test_a_held_cluster_is_sandboxed_and_measured(project):
     assert ended.returncode == 0, ended.stdout + ended.stderr
     assert not Path("db.sqlite3").exists()
     assert 'hits="1"' in Path("reports/.up/p/coverage.xml").read_text().partition("app.py")[2]
+
+
+def test_a_build_is_real_but_finds_no_real_database(project):
+    Path(".env").write_text(
+        "CACHE_URL=redis://localhost\nFILE=file:./dev.db\nNODE_ENV=production\n"
+    )
+    Path("build.sh").write_text('echo "$URL $CACHE_URL ${NODE_ENV-} $FILE $DATA" >built')
+    shutil.copy(APP, "app.py")
+    lines = ['build command "sh build.sh"', 'env from ".env"', 'env DATA = "{node.data}/files"']
+    lines += ['env URL = "postgres://db.test/shop"', 'env OWN = "{node.ip}:{port.line}"']
+    cluster = 'cluster c { nodes 1 of web\nalias "db.test" }\n'
+    declarations = server("web", "::1", "sandbox", *lines) + cluster
+
+    summary = project.run(declarations, "expect n1.running", "local")
+
+    url, cache, file, data = Path("built").read_text().split()
+    assert (url, cache) == ("postgres://db.test/shop", f"redis://{NO_HOST}/0"), summary.because
+    assert file == f"file:{Path(data).parent}/build.db"
+    assert not Path(data).parent.exists()

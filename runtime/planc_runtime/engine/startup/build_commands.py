@@ -10,6 +10,7 @@ import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
@@ -55,13 +56,26 @@ def _run_once(
             if (result := _read(record)) is None:
                 _announce(f"building {service.name}: {shlex.join(argv)}", config)
                 began = time.monotonic()
-                result = run_build((program, *argv[1:]), config.root)
+                with _variables(service, config) as variables:
+                    result = run_build((program, *argv[1:]), config.root, variables)
                 _write(record, result)
                 if not result.failure:
                     _announce(f"built {service.name} ({time.monotonic() - began:.1f} s)", config)
     if result.failure:
         message = f"{subject} failed: `{redacted(shlex.join(argv))}` {result.failure}"
         raise BuildFailed(message, help=_excerpt(result.output, config.folder / "build.log"))
+
+
+@contextmanager
+def _variables(service: Service, config: ScenarioConfig) -> Iterator[dict[str, str]]:
+    if not service.sandbox:
+        yield {}
+        return
+    from planc_runtime.engine.startup.sandbox_build_variables import build_variables
+
+    aliases = [alias for each in config.declaration.clusters for alias in each.aliases]
+    with TemporaryDirectory(prefix="planc-build-", ignore_cleanup_errors=True) as scratch:
+        yield build_variables(service, config.root, aliases, Path(scratch))
 
 
 def _arguments(command: object, subject: str) -> tuple[str, ...]:

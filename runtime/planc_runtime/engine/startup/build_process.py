@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -28,11 +28,11 @@ class BuildResult(NamedTuple):
     output: str = ""
 
 
-def run_build(argv: Sequence[str], folder: Path) -> BuildResult:
+def run_build(argv: Sequence[str], folder: Path, variables: Mapping[str, str]) -> BuildResult:
     # A pipe would stay open in a daemon that the build leaves behind, as Gradle does.
     with tempfile.TemporaryFile() as log:
         try:
-            if not (status := _run(argv, folder, log.fileno())):
+            if not (status := _run(argv, folder, variables, log.fileno())):
                 return BuildResult()
             failure = f"ended with {describe_exit(status)}"
         except OSError as error:
@@ -45,7 +45,7 @@ def run_build(argv: Sequence[str], folder: Path) -> BuildResult:
         return BuildResult(failure, redacted(strip_escapes(log.read().decode("utf-8", "replace"))))
 
 
-def _run(argv: Sequence[str], folder: Path, log: int) -> int:
+def _run(argv: Sequence[str], folder: Path, variables: Mapping[str, str], log: int) -> int:
     env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
     guard = subprocess.Popen(
         ["/bin/sh", "-c", _GUARD], stdin=subprocess.PIPE, stdout=log, stderr=log, process_group=0
@@ -55,7 +55,7 @@ def _run(argv: Sequence[str], folder: Path, log: int) -> int:
         build = subprocess.Popen(
             argv,
             cwd=folder,
-            env={**env, **project_environment.variables(folder), "PWD": str(folder)},
+            env={**env, **variables, **project_environment.variables(folder), "PWD": str(folder)},
             stdin=subprocess.DEVNULL,
             stdout=log,
             stderr=log,
