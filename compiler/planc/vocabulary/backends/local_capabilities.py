@@ -93,7 +93,7 @@ _NETNS: dict[str, Support] = {
     "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
     "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
     "retransmit": approximate("it sets tcp_rto_max_ms, which needs Linux 6.15 and is at least 1 s"),
-    "sandbox": exact("overlayfs in a mount namespace", "it needs overlayfs of Linux 5.11"),
+    "sandbox": exact("overlayfs in a mount namespace"),
 }
 
 _NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")

@@ -24,7 +24,7 @@ OTHER_FEATURES = {
     "ipv6": "`{node.ip6}`",
     "multicast": "multicast and broadcast datagrams",
     "retransmit": "`retransmit D` of a cluster",
-    "sandbox": "`sandbox` of a service without an image",
+    "sandbox": "`sandbox` without an image",
 }
 """The plan features that require a capability that is not a fault."""
 _LOCAL_MODES = BACKENDS["local"].modes
