@@ -154,7 +154,7 @@ class LocalWorld(WatchedWorld):
             return command_line.HOST_ROOT
         sandbox = await self._open_sandbox(launch.sandbox.project)
         node = next(e for e in self._nodes.values() if e.placement.address == launch.info.address)
-        sandbox.forward(node.placement.name, launch.sandbox.localhost, node.placement.log)
+        sandbox.forward(node.placement.name, launch.sandbox.localhost, node.log.path)
         return sandbox.root
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:

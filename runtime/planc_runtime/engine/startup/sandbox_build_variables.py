@@ -36,7 +36,7 @@ _FILE = re.compile(r"(?i)(file:|data source=)?[^:;?]*\.(?:db|db3|sqlite3?)(?=$|[
 def build_variables(
     service: Service, root: Path, aliases: Collection[str], scratch: PurePath
 ) -> dict[str, str]:
-    """Return the variables to add. `scratch` is a folder that stands in for the real data."""
+    """Return the variables to add. `scratch` is a folder that replaces the real data."""
     declared = dict(_declared(service, scratch))
     found = {}
     for name, value in (*_found_by_program(service, root), *declared.items()):
@@ -49,7 +49,7 @@ def build_variables(
         if str(scratch) in value or (host.search(value) and not _LOCALHOST.search(value)):
             found[name] = value
     if "DATABASE_URL" in found:
-        # Rust's sqlx connects while it compiles, unless it is told to use its recorded queries.
+        # Rust's sqlx connects while it compiles, unless it must use its recorded queries.
         found["SQLX_OFFLINE"] = "true"
     return found
 
