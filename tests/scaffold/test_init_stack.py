@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from planc.cli.engine_options import Place
+from planc.cli.init import compose_route
 from planc.cli.main import main
 from planc.cli.output.progress import NoticeDisplay
-from planc.cli.verbs import init
 from planc.scaffold import project_files
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_observer import StackObserver
@@ -78,14 +78,16 @@ PET = r"""
 type: object
 example: {"in": "a \"{b}\"\n# c", "x-y": -1.5e-7, true: null, "if": [false, {}]}
 """
-FIND_DOCKER = init._docker
+FIND_DOCKER = compose_route._docker
 
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     # The probe of the engine is another process.
-    monkeypatch.setattr(init, "_docker", lambda root, given: (Place(), ["start an engine"]))
+    monkeypatch.setattr(
+        compose_route, "_docker", lambda root, given: (Place(), ["start an engine"])
+    )
 
 
 def plan(capsys: pytest.CaptureFixture[str]) -> str:
@@ -251,7 +253,7 @@ def test_the_example_is_still_available() -> None:
 def test_a_missing_engine_is_reported_with_a_fix(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(init, "_docker", FIND_DOCKER)
+    monkeypatch.setattr(compose_route, "_docker", FIND_DOCKER)
     monkeypatch.setenv("DOCKER_HOST", f"unix://{Path.cwd()}/missing.sock")
     Path("compose.yaml").write_text(STACK)
     assert main(["init"]) == 0

@@ -22,9 +22,10 @@ from tests.support.docker import require_engine
 
 from planc.config import Config
 from planc.errors import UsageError
+from planc.runner.pytest_supervisor import SilentObserver
 from planc.scaffold.recording.exchanges import Door, Recording
 from planc.scaffold.recording.live_recording import record
-from planc.scaffold.stack_session import NotObserved
+from planc.scaffold.stack_session import NotObserved, StackSessions
 from planc_vocabulary.compose.loader import load_stack
 
 PYTHON = Path(sys.executable).resolve()
@@ -75,7 +76,8 @@ def recorded(
 ) -> Recording:
     Path("compose.yaml").write_text(COMPOSE.format(command=server, port=port))
     stack = load_stack(str(Path.cwd()), ["compose.yaml"])
-    return record(Path.cwd(), Config(), 'use "compose.yaml"', stack, command, show=show)
+    sessions = StackSessions(Path.cwd(), Config(), SilentObserver())
+    return record(sessions, 'use "compose.yaml"', stack, command, show=show)
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, get_args
@@ -57,11 +57,11 @@ class _EditedBuild(Build):
 
 
 class PlanSnapshot:
-    """A plan or a library as it was read once, or as `text` gives it. Raises CompileError."""
+    """A plan or a library as it was read once, or as `unsaved` has it. Raises CompileError."""
 
-    def __init__(self, root: Path, path: str, text: str | None = None) -> None:
+    def __init__(self, root: Path, path: str, unsaved: Mapping[str, str] | None = None) -> None:
         self.path = path
-        self.inputs = EditedInputs(str(root), {} if text is None else {path: text})
+        self.inputs = EditedInputs(str(root), unsaved or {})
         self._build = build = Build(self.inputs, None)
         self.model = build.analyzer.plan(path)
         _raise_errors(build, build.diagnostics(path))

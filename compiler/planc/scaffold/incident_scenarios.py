@@ -81,7 +81,7 @@ class IncidentScenarios:
         # A long outage and a new container both include a graceful restart.
         others = [each for each in self._targets if each not in self._callers]
         replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]
-        self._replaced = replaced if facts.is_observed else []
+        self._replaced = replaced if facts.is_observed and facts.has_containers else []
         self._restarted = (
             [] if self._replaced and not self._lacks(library.NEW_CONTAINER) else others
         )

@@ -19,7 +19,7 @@ def add_to_existing(root: Path, project: StackProject) -> tuple[str | None, list
     try:
         existing = (root / path).read_bytes().decode()
         merge = merged(existing, learned)
-        if errors := errors_in(root, project.config, path, merge.text)[0]:
+        if errors := errors_in(root, project, merge.text)[0]:
             raise NotMerged(f"the result would have an error: {next(iter(errors)).message}")
     except (NotMerged, OSError, UnicodeDecodeError) as error:
         paths = (f"{path.removesuffix('.plan')}_{n}.plan" for n in itertools.count(2))

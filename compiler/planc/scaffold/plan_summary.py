@@ -144,4 +144,5 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     if unchecked := [
         e for e in plan.services if "healthcheck" not in settings[e] and e not in facts.reached
     ]:
-        yield f"without a `healthcheck`, a broken service may seem ready: {_services(unchecked)}"
+        probe = "a `healthcheck`" if facts.has_containers else "a `ready` line"
+        yield f"without {probe}, a broken service may seem ready: {_services(unchecked)}"

@@ -11,7 +11,7 @@ from planc.scaffold.printing.draft import Moment
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.stack_session import StackSessions
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.compose.stack import Stack
 
@@ -28,7 +28,7 @@ def tried_plan(sessions: StackSessions, use: str, stack: Stack, facts: StackFact
         with _environment(plan.draft.variables):
             result = sessions.run(lambda _, text=text: text)  # type: ignore[misc]
         summary = result.summary
-        if summary and summary.verdict is ScenarioVerdict.PASSED:
+        if result.has_passed:
             sessions.forget()
             break
         # A scenario that ended early has not tried the rest.

@@ -1,4 +1,4 @@
-"""Selection of the files that `planc init` adds to a project with a Compose file."""
+"""Selection of the files that `planc init` adds to a project with a stack."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class StackProject:
     plan_path: str
     plan: StackPlan | None = None
     named: list[str] = field(default_factory=list)
-    """The Compose files of the plan's `use` statement."""
+    """The Compose files, or the library, of the plan's `use` statement."""
     left_out: dict[str, str] = field(default_factory=dict)
     """A note for each service that the plan does not start."""
     files: dict[str, str] = field(default_factory=dict)
@@ -65,6 +65,8 @@ class StackProject:
     """The files that the errors refer to."""
     compose_files: list[str] = field(default_factory=list)
     """The Compose files that were merged, by relative path."""
+    unsaved: dict[str, str] = field(default_factory=dict)
+    """The library that the plan uses, until it is written."""
 
     @property
     def use(self) -> str:
@@ -135,7 +137,9 @@ def _without_tools(
                 for name, status in error.exits.items()
                 if name not in needed and (status == 0 or is_tool(stack.services[name]))
             }
-            if not exits or all(e in exits or is_database(stack.services[e]) for e in services):
+            if not (exits and stack.files) or all(
+                e in exits or is_database(stack.services[e]) for e in services
+            ):
                 raise
             for name, status in exits.items():
                 project.left_out[name] = (
@@ -166,7 +170,7 @@ def observe_project(
     recording = _without_tools(sessions, observed, record) if record else Recording("")
     guesses = Guesses()
     if not recording.exchanges:
-        announce("starting the stack in a test network, with fresh volumes, to guess its requests")
+        announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
         exchanges = [each for entry in guesses.entries for each in entry.exchanges]
         recording = Recording("the guesses", exchanges, guesses.notes)
@@ -225,14 +229,15 @@ def unused_folder(root: Path, name: str) -> str:
 
 
 def _compile(root: Path, project: StackProject, text: str) -> None:
-    project.errors, project.sources = errors_in(root, project.config, project.plan_path, text)
+    project.errors, project.sources = errors_in(root, project, text)
 
 
 def errors_in(
-    root: Path, config: Config, path: str, text: str
+    root: Path, project: StackProject, text: str
 ) -> tuple[Diagnostics, dict[str, SourceFile]]:
     """Return the errors of a plan that is not saved, and the files that they refer to."""
-    build = Build(EditedInputs(str(root), {path: text}), None, config)
+    path = project.plan_path
+    build = Build(EditedInputs(str(root), {**project.unsaved, path: text}), None, project.config)
     build.model(path)
     errors = [each for each in build.project.problems.all() if each.severity is Severity.ERROR]
     spans = [each.span for each in errors] + [e.span for each in errors for e in each.related]

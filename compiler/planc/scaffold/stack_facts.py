@@ -26,9 +26,10 @@ class AssumedApi:
 
 @dataclass
 class StackFacts:
-    """Services have their names in the Compose file."""
+    """Services have their names in the Compose file, or those of their clusters."""
 
     is_observed: bool = False
+    has_containers: bool = True
     lessons: list[Lesson] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     """The ports at which requests were guessed, for lack of a recording."""

@@ -7,7 +7,7 @@ import os
 import shutil
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
 from planc.config import Config
@@ -18,7 +18,7 @@ from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_s
 from planc.runner.report_dir import LOG, scratch_dir
 from planc.runner.request import RunRequest
 from planc.scaffold import survey_exchange
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.compose.stack import Stack, plan_name
 
 _DRIVERS = ["psycopg", "pymysql", "pymongo"]
@@ -41,6 +41,10 @@ class SessionResult:
     reason: str
     """Why it did not pass, if it did not."""
 
+    @property
+    def has_passed(self) -> bool:
+        return self.summary is not None and self.summary.verdict is ScenarioVerdict.PASSED
+
     def error(self, stack: Stack) -> NotObserved:
         exits = dict(exits_of(self.summary, stack)) if self.summary else {}
         return NotObserved(self.reason, exits)
@@ -51,6 +55,9 @@ class StackSessions:
     root: Path
     config: Config
     observer: RunObserver
+    backend: str = "docker"
+    unsaved: Mapping[str, str] = field(default_factory=dict)
+    """The libraries that the plans use, and that are not written yet."""
 
     @property
     def reports(self) -> Path:
@@ -70,7 +77,7 @@ class StackSessions:
             exchange.touch(0o600)
             exchange.write_bytes(ordered := survey_exchange.dumps(order))
             text = plan(survey_exchange.session_path(exchange))
-            build = Build(EditedInputs(str(root), {path: text}), None, self.config)
+            build = Build(EditedInputs(str(root), {**self.unsaved, path: text}), None, self.config)
             if (model := build.model(path)) is None:
                 raise NotObserved("; ".join(each.message for each in build.project.problems.all()))
             # With its libraries inside, the module needs no other generated one.
@@ -79,7 +86,7 @@ class StackSessions:
                 root=root,
                 modules=[module],
                 reports=self.reports,
-                backend="docker",
+                backend=self.backend,
                 render_reports=False,
                 isolated=True,
                 exchanged=[exchange],

@@ -14,7 +14,6 @@ from contextlib import ExitStack, closing, nullcontext
 from functools import partial
 from pathlib import Path
 
-from planc.config import Config
 from planc.errors import UsageError
 from planc.live.held_cluster import POLL, HeldCluster
 from planc.live.holder import Holder
@@ -23,7 +22,6 @@ from planc.live.loopback_port import LOOPBACK
 from planc.live.statement_compiler import CompileError, PlanSnapshot
 from planc.live.up_session import keep_up
 from planc.runner.executors import SubprocessExecutor
-from planc.runner.pytest_supervisor import RunObserver, SilentObserver
 from planc.runner.request import RunRequest
 from planc.runner.result import RunResult
 from planc.scaffold.recording.entrances import Entrance, entrances
@@ -38,7 +36,7 @@ from planc.scaffold.recording.traffic_filter import (
     TrafficFilter,
     exchange_of,
 )
-from planc.scaffold.stack_session import NotObserved, exits_of
+from planc.scaffold.stack_session import NotObserved, StackSessions, exits_of
 from planc_runtime.remote.tunnel import HeldNode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.address_variables import NodeAddress, address_variables
@@ -51,12 +49,10 @@ _SOURCE = "the recording"
 
 
 def record(
-    root: Path,
-    config: Config,
+    sessions: StackSessions,
     declarations: str,
     stack: Stack,
     command: str | None,
-    observer: RunObserver | None = None,
     show: Callable[[str], None] = partial(print, flush=True),  # noqa: B008
 ) -> Recording:
     """Start a stack, record the requests to it, and remove it.
@@ -64,38 +60,35 @@ def record(
     `declarations` is plan text with the `use` of the stack. The caller provides the context of
     `Place.sessions`. Raises UsageError, NotObserved and KeyboardInterrupt.
     """
-    source = None if command is None else RecordedCommand(root, command)
+    source = None if command is None else RecordedCommand(sessions.root, command)
     with ExitStack() as closer:
         recorder = _Recorder([reserve(each, closer) for each in entrances(stack)], source, show)
         for warning in recorder.warnings:
             show(f"warning: {warning}")
-        _keep_up(root, config, declarations, stack, recorder, observer or SilentObserver())
+        _keep_up(sessions, declarations, stack, recorder)
     return recorder.recording()
 
 
-def _keep_up(
-    root: Path,
-    config: Config,
-    declarations: str,
-    stack: Stack,
-    recorder: _Recorder,
-    observer: RunObserver,
-) -> None:
+def _keep_up(sessions: StackSessions, declarations: str, stack: Stack, recorder: _Recorder) -> None:
+    root, config = sessions.root, sessions.config
     has_header = re.search(r"(?m)^plan\b", declarations)
     text = declarations if has_header else f'plan "Recording"\n{declarations}'
     try:
-        snapshot = PlanSnapshot(root, f"{config.plans}/recording.plan", f"{text}\n")
+        path = f"{config.plans}/recording.plan"
+        snapshot = PlanSnapshot(root, path, {**sessions.unsaved, path: f"{text}\n"})
+        # The databases of a library come with clusters that the service does not use.
+        clusters = [] if stack.files else list(stack.services)
         # A service that seeds the database exits, and need not be declared as a job.
-        plan = snapshot.starting((), settings="mortal\n").plan
+        plan = snapshot.starting(clusters, settings="mortal\n").plan
     except CompileError as error:
         raise NotObserved(str(error)) from error
     # The message of a failure names logs, which must outlast this command.
     reports = root / ".planc" / "recording"
     shutil.rmtree(reports, ignore_errors=True)
-    request = RunRequest(root=root, backend="docker", reports=reports)
+    request = RunRequest(root=root, backend=sessions.backend, reports=reports)
     holder = Holder(SubprocessExecutor(), recorder.attend)
     try:
-        result = keep_up(plan, holder, request, config, lambda *_: nullcontext(), observer)
+        result = keep_up(plan, holder, request, config, lambda *_: nullcontext(), sessions.observer)
     finally:
         if recorder.has_begun:  # The application may have logged a password.
             shutil.rmtree(reports, ignore_errors=True)

@@ -27,20 +27,15 @@ def recorder_for(
         return lambda _: recording
     if command is not None:
         RecordedCommand(root, command)
-    elif not _has_person() or not any(
-        e.port for e in published_entries(stack, long_running(stack))
-    ):
+    elif not has_person() or not any(e.port for e in published_entries(stack, long_running(stack))):
         return None
 
     def live(observer: StackObserver) -> Recording:
-        print("starting the stack in a test network, with fresh volumes, to record", flush=True)
-        sessions = observer.sessions
-        return record(
-            root, sessions.config, observer.declarations, observer.stack, command, sessions.observer
-        )
+        print("starting the stack in a test network, with fresh data, to record", flush=True)
+        return record(observer.sessions, observer.declarations, observer.stack, command)
 
     return live
 
 
-def _has_person() -> bool:
+def has_person() -> bool:
     return all(each is not None and each.isatty() for each in (sys.stdin, sys.stdout))

@@ -1,0 +1,1 @@
+"""The routes of `planc init` to a plan for a user's own system."""

@@ -1,0 +1,97 @@
+"""`planc init` for a service that starts from a command."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from argparse import Namespace
+from functools import partial
+from pathlib import Path
+
+from planc.cli.init.learned_plan import describe, rewrite, save, suggest_runs
+from planc.cli.output.progress import NoticeDisplay
+from planc.errors import UsageError
+from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.scaffold.plan_syntax import printable
+from planc.scaffold.project_files import observe_project
+from planc.scaffold.recording.recorded_command import RecordedCommand
+from planc.scaffold.recording.sources import has_person, recorder_for
+from planc.scaffold.service.proposal import Proposal, unused_options
+from planc.scaffold.service.service_project import BACKEND, ServiceProject
+from planc.scaffold.service.start_options import StartOptions, variables_of
+from planc.scaffold.stack_session import NotObserved
+
+_ANY_COMMAND = StartOptions(["COMMAND"])
+
+
+def options_of(given: Namespace) -> StartOptions:
+    variables = variables_of(given.variables)
+    return StartOptions(given.commands, given.builds, given.setups, given.databases, variables)
+
+
+def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> str:
+    """Return the command line that does what a proposal and the given options say."""
+    options = options_of(given).completed_by(proposal.options if proposal else _ANY_COMMAND)
+    words = ["planc", "init", *[str(folder)] * (folder != Path()), *options.words()]
+    words += [] if given.record is None else ["--record", given.record]
+    words += (word for each in given.har or () for word in ("--har", each))
+    return printable(shlex.join(words))
+
+
+def is_accepted(folder: Path, proposal: Proposal, given: Namespace) -> bool:
+    """Print a proposal, and ask for it in a terminal. A repository's commands are not the user's."""
+    print(f"from {printable(proposal.source)}, planc proposes:")
+    print(f"  {command_line(folder, proposal, given)}", flush=True)
+    try:
+        return has_person() and input("run it? [y/N] ").strip().lower() in ("y", "yes")
+    except EOFError:
+        return False
+
+
+def propose(folder: Path, proposal: Proposal, given: Namespace) -> int:
+    if is_accepted(folder, proposal, given):
+        return init_service(folder, options_of(given).completed_by(proposal.options), given)
+    print("nothing was run or written; run that command, after correcting any wrong option")
+    print("`planc init --help` explains the options, and `planc init --example` writes an example")
+    return CANNOT_RUN if given.har or given.record is not None else CLEAN
+
+
+def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
+    """Without a command, the library of an earlier call starts the service."""
+    root, announce = Path(os.path.abspath(folder)), partial(print, flush=True)
+    if not root.is_dir():
+        raise UsageError(f"there is no folder `{folder}`", "name the folder of the service")
+    options.check()
+    if given.record is not None:
+        RecordedCommand(root, given.record)
+    may_record = bool(given.har) or given.record is not None or has_person()
+    service = ServiceProject(root, options, may_add=may_record)
+    try:
+        sessions = service.start(NoticeDisplay(), announce)
+        project = service.project
+        assert project.plan is not None
+        recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
+        observe_project(sessions, project, {}, recorder, announce)
+    except NotObserved as error:
+        problem = str(error).replace("\n", "\n    ")
+        raise UsageError(
+            f"nothing was written, because the service could not be observed: {problem}",
+            _other_options(root, options)
+            or "add what it lacks with --build, --setup, --with or --env, and run this again",
+        ) from error
+    replaced = service.take_replaced()
+    save(folder, project, is_added=service.is_added)
+    for name, text in replaced.items():
+        rewrite(folder / name, text)
+    service.remember({**project.files, **replaced})
+    describe(folder, project)
+    if project.plan.gaps and (more := _other_options(root, options)):
+        print(f"note: {more}")
+    is_default = project.config.backend == BACKEND
+    suggest_runs(folder, "" if is_default else f" {shlex.quote(project.plan_path)} --on {BACKEND}")
+    return CLEAN
+
+
+def _other_options(root: Path, options: StartOptions) -> str:
+    words = unused_options(root, options) if options.commands else []
+    return printable(f"the repository's files also suggest {shlex.join(words)}") * bool(words)

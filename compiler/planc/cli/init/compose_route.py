@@ -1,0 +1,129 @@
+"""`planc init` for a Compose file."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import sys
+from argparse import Namespace
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+from planc.cli import engine_options
+from planc.cli.console import colored
+from planc.cli.init import command_route
+from planc.cli.init.learned_plan import IF_EXISTS, describe, save, suggest_runs
+from planc.cli.init.new_files import refuse_to_overwrite
+from planc.cli.output.progress import NoticeDisplay
+from planc.diagnostics.render import render
+from planc.errors import UsageError
+from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.project.host_capabilities import HostCapabilities, missing_on_engine
+from planc.scaffold.api_discovery import is_database
+from planc.scaffold.compose_files import origin_of_files
+from planc.scaffold.project_files import StackProject, observe_project, stack_project
+from planc.scaffold.recording.sources import Recorder, has_person, recorder_for
+from planc.scaffold.service.proposal import proposal_for
+from planc.scaffold.stack_session import NotObserved, StackSessions, naming_drivers
+
+
+def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Namespace) -> int:
+    """`again` is the command that generates the plan from the running stack."""
+
+    root = Path(os.path.abspath(folder))
+    project = stack_project(root, *compose_files)
+    place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
+    failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
+    is_asked = bool(given.har) or given.record is not None
+    has_service = project.plan is None or not all(
+        map(is_database, project.plan.stack.services.values())
+    )
+    offer = "" if has_service else f"{compose_files[0]} has only databases"
+    offer = offer or ("there is no container engine" if remedies else "")
+    offer = "" if given.no_start or (root / project.plan_path).exists() else offer
+    proposal = proposal_for(root) if offer else None
+    if proposal and not given.file:
+        if not has_service:
+            print(f"{offer}; to test those: {again} -f {shlex.quote(compose_files[0])}")
+            return command_route.propose(folder, proposal, given)
+        if has_person():
+            print(f"{offer}, but planc can start the service without one")
+            if command_route.is_accepted(folder, proposal, given):
+                return command_route.init_service(folder, proposal.options, given)
+    if is_asked and remedies:
+        other = command_route.command_line(folder, proposal, given)
+        raise UsageError(
+            "a recording needs a container engine; nothing was written",
+            f"{remedies[0]}; or start the service without containers: {other}",
+        )
+    recorder = None
+    if project.plan and not project.errors and not failure:
+        recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
+    is_added = recorder is not None and (root / project.plan_path).is_file()
+    if not is_added:
+        refuse_to_overwrite(folder, list(project.files), IF_EXISTS)
+    if not project.errors and not failure:
+        failure = _observe(root, project, place, given, recorder)
+        if failure and (is_asked or is_added):
+            help = "fix that, and run the command again"
+            raise UsageError(f"nothing was learned or written, because {failure}", help)
+    save(folder, project, is_added=is_added)
+    if project.errors or project.plan is None:
+        print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
+        print("fix that, then run `planc run`" if project.files else "nothing was written")
+        return CANNOT_RUN
+    origin = "" if given.file else origin_of_files(folder)
+    print(
+        f"read {', '.join(project.compose_files)}{origin} (services: {len(project.plan.services)})"
+    )
+    describe(folder, project)
+    if failure:
+        path = shlex.quote(str(folder / project.plan_path))
+        print(f"warning: could not observe the stack, because {failure}")
+        print("  the plan has only what the files show, and guesses which requests succeed")
+        print(f"  to replace it with one from the running stack: rm {path} && {again}")
+    for remedy in remedies:
+        print(f"before the first run: {remedy}")
+    on = "" if project.config.backend == "docker" else " --on docker"
+    suggest_runs(folder, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
+    if offer:
+        print(f"\n{offer}; to test your service without containers:")
+        print(f"  {command_route.command_line(folder, proposal, given)}")
+    return CLEAN
+
+
+def _observe(
+    root: Path,
+    project: StackProject,
+    place: engine_options.Place,
+    given: Namespace,
+    recorder: Recorder | None,
+) -> str:
+    """Base the project's plan on the running stack. Return the reason if that fails."""
+
+    missing = missing_on_engine(given.allow_remote_engine)
+    sessions = StackSessions(root, project.config, NoticeDisplay())
+    try:
+        with naming_drivers(root, project.config) as config, place.sessions(root, config):
+            observe_project(sessions, project, missing, recorder, partial(print, flush=True))
+    except UsageError as error:
+        if given.record is not None:
+            raise
+        return f"that ended with an error: {error.message}\n    help: {error.help}"
+    except NotObserved as error:
+        return "that ended with an error: " + str(error).replace("\n", "\n    ")
+    return ""
+
+
+def _docker(root: Path, given: Namespace) -> tuple[engine_options.Place, list[str]]:
+    """Return where containers run, or else the reason why they cannot, with the fix."""
+
+    try:
+        place = engine_options.place_of(given, ["docker"])
+        here = None if place.engine else HostCapabilities(root).here("docker", ["restart"])
+    except UsageError as error:
+        return engine_options.Place(), [f"{error.message}; {error.help}"]
+    if here and "restart" in here.missing:
+        return place, ["; ".join([here.missing["restart"], *here.remedies])]
+    return place, []

@@ -1,0 +1,60 @@
+"""Writer of the files of `planc init`, and of its advice on what comes next."""
+
+from __future__ import annotations
+
+import os
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+
+from planc.errors import UsageError
+
+
+def write_all(folder: Path, files: Mapping[str, bytes], help: str) -> None:
+    """Write all files or none."""
+    refuse_to_overwrite(folder, list(files), help)
+    with ExitStack() as undo:
+        try:
+            for name, data in files.items():
+                path = folder / name
+                for parent in reversed([each for each in path.parents if not each.exists()]):
+                    parent.mkdir()
+                    undo.callback(parent.rmdir)
+                with path.open("xb") as file:
+                    undo.callback(path.unlink)
+                    file.write(data)
+        except OSError as error:
+            raise UsageError(
+                f"cannot write `{path}`: {error.strerror}; nothing was written",
+                "check the permissions and the free space of the folder",
+            ) from error
+        undo.pop_all()
+    for name in files:
+        print(f"wrote {folder / name}")
+
+
+def refuse_to_overwrite(folder: Path, names: Sequence[str], help: str) -> None:
+    if folder.exists() and not folder.is_dir():
+        raise UsageError(f"`{folder}` is a file", "name a folder: planc init DIR")
+    existing = [name for name in names if os.path.lexists(folder / name)]
+    if existing:
+        raise UsageError(f"`{folder / existing[0]}` already exists; nothing was written", help)
+
+
+def advise_on_gitignore(folder: Path, reports: str) -> None:
+    """Name the outputs that the project's .gitignore does not list."""
+    try:
+        lines = (folder / ".gitignore").read_text("utf-8-sig", "replace").splitlines()
+    except OSError:
+        lines = []
+    listed = {line.rstrip().strip("/") for line in lines}
+    if missing := [f"{name}/" for name in (".planc", reports) if name not in listed]:
+        print(f"note: add {' and '.join(missing)} to {folder / '.gitignore'}")
+
+
+def next_steps(folder: Path, commands: Mapping[str, str]) -> None:
+    cd_prefix = "" if folder == Path(".") else f"cd {shlex.quote(str(folder))} && "
+    print("\ntry it:")
+    for command, description in commands.items():
+        print(f"  {cd_prefix}{command:<23} # {description}")

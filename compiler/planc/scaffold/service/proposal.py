@@ -1,0 +1,36 @@
+"""The options that a repository's own files suggest."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc.scaffold.service.declared_commands import declared
+from planc.scaffold.service.start_options import MAX_COMMANDS, StartOptions
+from planc.scaffold.service.wiring import suggested
+
+
+@dataclass(frozen=True)
+class Proposal:
+    source: str
+    options: StartOptions
+
+
+def proposal_for(root: Path) -> Proposal | None:
+    if (found := declared(root)) is None:
+        return None
+    commands = list(found.commands.values())[:MAX_COMMANDS]
+    return Proposal(
+        found.source, StartOptions(commands, found.builds, found.setups, suggested(root))
+    )
+
+
+def unused_options(root: Path, given: StartOptions) -> list[str]:
+    """Return the suggested options of the kinds that a command line lacks."""
+    found = proposal_for(root)
+    more = found.options if found else StartOptions(databases=suggested(root))
+    return StartOptions(
+        builds=() if given.builds else more.builds,
+        setups=() if given.setups else more.setups,
+        databases=() if given.databases else more.databases,
+    ).words()
