@@ -12,6 +12,7 @@ from planc.cli.init.learned_plan import describe, rewrite, save, suggest_runs
 from planc.cli.output.progress import NoticeDisplay
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.project.host_capabilities import HostCapabilities
 from planc.scaffold.plan_syntax import printable
 from planc.scaffold.project_files import observe_project
 from planc.scaffold.recording.recorded_command import RecordedCommand
@@ -21,6 +22,7 @@ from planc.scaffold.service.service_project import BACKEND, ServiceProject
 from planc.scaffold.service.start_options import StartOptions, variables_of
 from planc.scaffold.stack_session import NotObserved
 
+_SANDBOX = "sandbox"
 _ANY_COMMAND = StartOptions(["COMMAND"])
 
 
@@ -39,7 +41,7 @@ def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> s
 
 
 def is_accepted(folder: Path, proposal: Proposal, given: Namespace) -> bool:
-    """Print a proposal, and ask for it in a terminal. A repository's commands are not the user's."""
+    """Print a proposal, and ask for it in a terminal. Nobody has agreed to its commands yet."""
     print(f"from {printable(proposal.source)}, planc proposes:")
     print(f"  {command_line(folder, proposal, given)}", flush=True)
     try:
@@ -66,6 +68,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
         RecordedCommand(root, given.record)
     may_record = bool(given.har) or given.record is not None or has_person()
     service = ServiceProject(root, options, may_add=may_record)
+    _require_sandbox(root)
     try:
         sessions = service.start(NoticeDisplay(), announce)
         project = service.project
@@ -95,3 +98,12 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
 def _other_options(root: Path, options: StartOptions) -> str:
     words = unused_options(root, options) if options.commands else []
     return printable(f"the repository's files also suggest {shlex.join(words)}") * bool(words)
+
+
+def _require_sandbox(root: Path) -> None:
+    here = HostCapabilities(root).here(BACKEND, [_SANDBOX])
+    if here and _SANDBOX in here.missing:
+        raise UsageError(
+            f"this host cannot keep a service away from your own data: {here.missing[_SANDBOX]}",
+            "; ".join(here.remedies) or "`planc doctor` shows what the host lacks",
+        )

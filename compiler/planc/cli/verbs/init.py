@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from argparse import Namespace
 
 _NO_START = "--no-start"
-_MAX_FOLDERS = 50
 _START_OPTIONS = {
     "commands": ("--command", "COMMAND", "starts the service; a further one starts a worker"),
     "databases": ("--with", "NAME", "starts a database for it, such as postgres, mysql or redis"),
@@ -187,15 +186,15 @@ def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
 
 def _advise_on_own_system(folder: Path) -> None:
     from planc.scaffold.compose_files import candidates
-    from planc.scaffold.service.proposal import proposal_for
+    from planc.scaffold.service.declared_commands import declared_below
 
-    commands = {"planc init --command 'COMMAND'": "the service that the command starts"}
-    folders = [each for each in sorted(folder.glob("[!.]*")) if each.is_dir()][:_MAX_FOLDERS]
-    for each in folders:
-        if kind := "Compose file" if candidates(each) else proposal_for(each) and "service":
-            commands[f"planc init {shlex.quote(str(each))}"] = f"the {kind} there"
-    for command, subject in list(commands.items())[:4]:
-        print(f"note: this is an example; `{command}` writes a plan for {subject}")
+    kinds = {folder / name: "service" for name in declared_below(folder)}
+    stacks = [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]
+    for inner, kind in (kinds | dict.fromkeys(stacks, "Compose file")).items():
+        command = f"planc init {shlex.quote(str(inner))}"
+        print(f"note: this is an example; `{command}` writes a plan for the {kind} there")
+    command = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), "--command"])
+    print(f"note: to test your own service, name the command that starts it: {command} 'COMMAND'")
 
 
 def starter_files() -> Iterator[tuple[str, bytes]]:

@@ -56,7 +56,7 @@ def observe(order_file: str, *groups: Any) -> bool:
             networks.sample()
             doors = {Door(name, e) for name in addresses for e in _likely(networks.ports(name))}
             for door in doors - settled:
-                answer, is_final = _probed(addresses[door.service], door)
+                answer, is_final = probed(addresses[door.service], door)
                 answers |= {door: answer} if answer else {}
                 settled |= {door} if is_final else set()
             answers = {door: each for door, each in answers.items() if door in doors}
@@ -84,7 +84,7 @@ def _ranked(ports: Sequence[OpenPort]) -> list[OpenPort]:
     return sorted(ports, key=lambda e: (not e.path, e.status >= 500, e.number))[:_MAX_PORTS]
 
 
-def _probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
+def probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
     """Return what a port answers, if it does, and whether that is unlikely to change."""
 
     def status(path: str) -> int:

@@ -1,4 +1,4 @@
-"""Selection of the files that `planc init` adds to a project whose service starts from a command."""
+"""Selection of the files that `planc init` adds for a service that starts from a command."""
 
 from __future__ import annotations
 
