@@ -80,6 +80,8 @@ class Inputs:
         self.root = root
         self._found: dict[str, tuple[bytes, str] | None] = {}
         self._folders: dict[str, str] = {}
+        self.unsaved: tuple[str, ...] = ()
+        """The paths whose text is in memory. They need no file."""
 
     def _read(self, path: str) -> tuple[bytes, str] | None:
         if path not in self._found:

@@ -10,7 +10,6 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
-from planc.scaffold.service.wiring import wire
 
 from planc.cli.engine_options import Place
 from planc.cli.init import command_route, compose_route
@@ -20,6 +19,7 @@ from planc.scaffold.service.first_start import OpenPort, probed
 from planc.scaffold.service.library_printer import StartLibrary
 from planc.scaffold.service.library_stack import library_stack
 from planc.scaffold.service.start_options import StartOptions
+from planc.scaffold.service.wiring import wire
 from planc.scaffold.stack_facts import long_running
 
 PROCFILE = "web: touch ran && python3 app.py --port $PORT\nrelease: python3 migrate.py\n"
@@ -42,8 +42,7 @@ def proposed(output):
 
 
 def answer(monkeypatch, text):
-    for module in (command_route, compose_route):
-        monkeypatch.setattr(module, "has_person", lambda: True)
+    monkeypatch.setattr(command_route, "has_person", lambda: True)
     monkeypatch.setattr("builtins.input", lambda _: text)
 
 
@@ -84,7 +83,7 @@ def test_a_compose_file_of_databases_leads_to_the_service(capsys):
     assert main(["init"]) == 0
     words = proposed(output := capsys.readouterr().out)
     assert {words[at + 1] for at, e in enumerate(words) if e == "--with"} == {"postgres", "redis"}
-    assert "planc init -f compose.yaml" in output
+    assert "planc init --no-start" in output
     assert not Path("plans").exists()
 
 
@@ -94,6 +93,16 @@ def test_without_an_engine_a_command_is_offered(compose, capsys):
 
     assert main(["init"]) == 0
     assert "--command" in proposed(capsys.readouterr().out)
+
+
+def test_without_an_engine_a_declared_command_replaces_the_plan_from_the_files(capsys):
+    Path("compose.yaml").write_text(STACK)
+    Path("backend").mkdir()
+    Path("backend/Procfile").write_text(PROCFILE)
+
+    assert main(["init"]) == 0
+    assert proposed(capsys.readouterr().out)[:3] == ["init", "backend", "--command"]
+    assert not Path("plans").exists()
 
 
 def test_the_example_says_how_to_test_the_real_service(capsys):

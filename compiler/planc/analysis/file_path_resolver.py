@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -39,11 +40,15 @@ class PathError:
     tried: tuple[str, ...] = ()
 
 
-def resolve_library(root: Path, user: str, text: str) -> ResolvedPath | PathError:
+def resolve_library(
+    root: Path, user: str, text: str, unsaved: Collection[str] = ()
+) -> ResolvedPath | PathError:
     """Resolve the path after `use`. A file of the project takes precedence over a bundled one."""
     found = resolve(root, user, text)
     if isinstance(found, ResolvedPath) or found.problem != "missing-library":
         return found
+    if path := next((each for each in found.tried if each in unsaved), None):
+        return ResolvedPath(path, found.tried)
     if path := bundled_libraries.path_of(text):
         return ResolvedPath(path, found.tried)
     names = bundled_libraries.names()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -72,8 +72,10 @@ class SourceTree:
 class Project:
     """Loads plans and their libraries. Each file is parsed once, however many plans use it."""
 
-    def __init__(self, root: Path, read: Read, data: ReadData | None = None) -> None:
-        self.root = root
+    def __init__(
+        self, root: Path, read: Read, data: ReadData | None = None, unsaved: Collection[str] = ()
+    ) -> None:
+        self.root, self._unsaved = root, unsaved
         self.read = read
         self.data = data or Inputs(str(root)).data
         self.problems = DiagnosticSink(self.explain_foreign_syntax)
@@ -118,7 +120,7 @@ class Project:
                 PathError("interpolation-not-allowed", "a path cannot contain interpolations"),
             )
             return
-        found = resolve_library(self.root, file.path, text)
+        found = resolve_library(self.root, file.path, text, self._unsaved)
         file.tried.update(found.tried)
         if isinstance(found, PathError):
             self._reject(file, node, found)

@@ -30,7 +30,7 @@ class Build:
         self.config = config or Config()
         """Determines the module paths. It is unused if no modules are generated."""
         self.plan_cache = plan_cache
-        self.project = Project(Path(inputs.root), self.read, inputs.data)
+        self.project = Project(Path(inputs.root), self.read, inputs.data, inputs.unsaved)
         self.analyzer = Analyzer(self.project)
         self._advised: dict[tuple[Diagnostic, ...], list[Diagnostic]] = {}
         """Many plans can share the errors of one library."""

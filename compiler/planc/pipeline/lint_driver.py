@@ -28,6 +28,7 @@ class EditedInputs(Inputs):
 
     def __init__(self, root: str, texts: Mapping[str, str]) -> None:
         super().__init__(root)
+        self.unsaved = tuple(texts)
         for path, text in texts.items():
             data = text.encode()
             self._found[path] = data, content_hash(data)

@@ -34,25 +34,24 @@ def options_of(given: Namespace) -> StartOptions:
 def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> str:
     """Return the command line that does what a proposal and the given options say."""
     options = options_of(given).completed_by(proposal.options if proposal else _ANY_COMMAND)
+    folder /= proposal.folder if proposal else ""
     words = ["planc", "init", *[str(folder)] * (folder != Path()), *options.words()]
     words += [] if given.record is None else ["--record", given.record]
     words += (word for each in given.har or () for word in ("--har", each))
     return printable(shlex.join(words))
 
 
-def is_accepted(folder: Path, proposal: Proposal, given: Namespace) -> bool:
-    """Print a proposal, and ask for it in a terminal. Nobody has agreed to its commands yet."""
+def propose(folder: Path, proposal: Proposal, given: Namespace) -> int:
+    """Nobody has agreed to a repository's commands yet, so they run only on request."""
     print(f"from {printable(proposal.source)}, planc proposes:")
     print(f"  {command_line(folder, proposal, given)}", flush=True)
     try:
-        return has_person() and input("run it? [y/N] ").strip().lower() in ("y", "yes")
+        is_accepted = has_person() and input("run it? [y/N] ").strip().lower() in ("y", "yes")
     except EOFError:
-        return False
-
-
-def propose(folder: Path, proposal: Proposal, given: Namespace) -> int:
-    if is_accepted(folder, proposal, given):
-        return init_service(folder, options_of(given).completed_by(proposal.options), given)
+        is_accepted = False
+    if is_accepted:
+        options = options_of(given).completed_by(proposal.options)
+        return init_service(folder / proposal.folder, options, given)
     print("nothing was run or written; run that command, after correcting any wrong option")
     print("`planc init --help` explains the options, and `planc init --example` writes an example")
     return CANNOT_RUN if given.har or given.record is not None else CLEAN

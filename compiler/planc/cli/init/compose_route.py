@@ -23,7 +23,7 @@ from planc.project.host_capabilities import HostCapabilities, missing_on_engine
 from planc.scaffold.api_discovery import is_database
 from planc.scaffold.compose_files import origin_of_files
 from planc.scaffold.project_files import StackProject, observe_project, stack_project
-from planc.scaffold.recording.sources import Recorder, has_person, recorder_for
+from planc.scaffold.recording.sources import Recorder, recorder_for
 from planc.scaffold.service.proposal import proposal_for
 from planc.scaffold.stack_session import NotObserved, StackSessions, naming_drivers
 
@@ -36,21 +36,13 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
     failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
     is_asked = bool(given.har) or given.record is not None
-    has_service = project.plan is None or not all(
-        map(is_database, project.plan.stack.services.values())
-    )
-    offer = "" if has_service else f"{compose_files[0]} has only databases"
-    offer = offer or ("there is no container engine" if remedies else "")
-    offer = "" if given.no_start or (root / project.plan_path).exists() else offer
+    offer = "" if given.no_start else _obstacle(root, project, remedies)
     proposal = proposal_for(root) if offer else None
     if proposal and not given.file:
-        if not has_service:
-            print(f"{offer}; to test those: {again} -f {shlex.quote(compose_files[0])}")
-            return command_route.propose(folder, proposal, given)
-        if has_person():
-            print(f"{offer}, but planc can start the service without one")
-            if command_route.is_accepted(folder, proposal, given):
-                return command_route.init_service(folder, proposal.options, given)
+        option = ["--no-start"] if remedies else ["-f", compose_files[0]]
+        own = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), *option])
+        print(f"{offer}; for a plan of {compose_files[0]} all the same, run `{own}`")
+        return command_route.propose(folder, proposal, given)
     if is_asked and remedies:
         other = command_route.command_line(folder, proposal, given)
         raise UsageError(
@@ -91,6 +83,15 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")
     return CLEAN
+
+
+def _obstacle(root: Path, project: StackProject, remedies: Sequence[str]) -> str:
+    """Return why the Compose file gives no verdict on the project's service, if that is so."""
+    if (root / project.plan_path).exists():
+        return ""
+    if project.plan and all(map(is_database, project.plan.stack.services.values())):
+        return "the Compose file has only databases"
+    return "there is no container engine" if remedies else ""
 
 
 def _observe(

@@ -186,13 +186,10 @@ def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
 
 def _advise_on_own_system(folder: Path) -> None:
     from planc.scaffold.compose_files import candidates
-    from planc.scaffold.service.declared_commands import declared_below
 
-    kinds = {folder / name: "service" for name in declared_below(folder)}
-    stacks = [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]
-    for inner, kind in (kinds | dict.fromkeys(stacks, "Compose file")).items():
+    for inner in [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]:
         command = f"planc init {shlex.quote(str(inner))}"
-        print(f"note: this is an example; `{command}` writes a plan for the {kind} there")
+        print(f"note: this is an example; `{command}` writes a plan for the Compose file there")
     command = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), "--command"])
     print(f"note: to test your own service, name the command that starts it: {command} 'COMMAND'")
 

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import posixpath
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.scaffold.service.declared_commands import declared
+from planc.scaffold.service.declared_commands import declared, declared_below
 from planc.scaffold.service.start_options import MAX_COMMANDS, StartOptions
 from planc.scaffold.service.wiring import suggested
 
@@ -14,21 +15,24 @@ from planc.scaffold.service.wiring import suggested
 class Proposal:
     source: str
     options: StartOptions
+    folder: str = ""
+    """The subfolder that has the service, if the root has none."""
 
 
 def proposal_for(root: Path) -> Proposal | None:
-    if (found := declared(root)) is None:
+    found = declared(root)
+    folder, found = ("", found) if found else next(iter(declared_below(root).items()), ("", None))
+    if found is None:
         return None
     commands = list(found.commands.values())[:MAX_COMMANDS]
-    return Proposal(
-        found.source, StartOptions(commands, found.builds, found.setups, suggested(root))
-    )
+    options = StartOptions(commands, found.builds, found.setups, suggested(root / folder))
+    return Proposal(posixpath.join(folder, found.source), options, folder)
 
 
 def unused_options(root: Path, given: StartOptions) -> list[str]:
     """Return the suggested options of the kinds that a command line lacks."""
     found = proposal_for(root)
-    more = found.options if found else StartOptions(databases=suggested(root))
+    more = found.options if found and not found.folder else StartOptions(databases=suggested(root))
     return StartOptions(
         builds=() if given.builds else more.builds,
         setups=() if given.setups else more.setups,
