@@ -112,7 +112,7 @@ def outcome(result: ScenarioSummary | str) -> tuple[str, str]:
 
 def compare(row: Row, first: Any, second: Any, backend: str) -> str:
     (one, why_one), (two, why_two) = outcome(first), outcome(second)
-    if backend == "sim" and row.slots.get("on") in ("real", "root", "docker"):
+    if backend == "sim" and row.slots.get("on") in ("real", "root", "docker", "local"):
         # The simulator has to refuse what it cannot do. It must not ignore the clause.
         return (
             "" if one in ("skipped", "inconclusive") else f"the simulator ignores it: {one}, {two}"
@@ -150,9 +150,8 @@ def test_every_clause_matters_on_real_backends(group: str, backend: str, tmp_pat
     if backend == "docker":
         require_engine()
     excluded = ("sim",) if os.geteuid() == 0 else ("sim", "root")
-    if backend != "docker":
-        excluded += ("docker",)
-    elif group == "images":
+    excluded += ("local",) if backend == "docker" else ("docker",)
+    if backend == "docker" and group == "images":
         server_image()
     chosen = [
         row

@@ -111,7 +111,7 @@ def files_with(
                 or pattern.search(_read(_host_path(node, path), _MAX_SEARCHED))
             ):
                 found.append(path)
-    return found
+    return list(dict.fromkeys(found))
 
 
 def mount_points(node: Subject, paths: Sequence[str]) -> list[str]:
@@ -209,13 +209,12 @@ def _mounts(node: Subject) -> dict[str, bool]:
 def _walk(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
     """Yield the regular files that a node can write below some folders, without installed code.
 
-    In a sandbox, those that were written anywhere else follow.
+    In a sandbox, those that were written anywhere come first.
     """
-    found = dict(_walk_folders(node, folders))
     for point, changes in (node.changes or {}).items():
         for path, status in _walk_folders(Subject(None, {"/": changes}), ["/"]):
-            found.setdefault(point.rstrip("/") + path, status)
-    yield from found.items()
+            yield point.rstrip("/") + path, status
+    yield from _walk_folders(node, folders)
 
 
 def _walk_folders(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:

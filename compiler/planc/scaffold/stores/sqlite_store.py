@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sqlite3
 from collections import defaultdict
 from collections.abc import Collection
@@ -25,11 +26,7 @@ class SqliteStore(SqlStore):
     fix = "use a smaller database without extensions"
 
     def __init__(self, host: Host, path: str) -> None:
-        database = literal(path)
-        if (file := PurePosixPath(path)).is_relative_to(host.data):
-            # Each run has another data directory.
-            database = '"{node.data}/' + literal(str(file.relative_to(host.data)))[1:]
-        setting = f"connect files node.files, database {database}"
+        setting = f"connect files node.files, database {_portable(host, path)}"
         super().__init__(
             Reader(host.service, "tables", f'sql "{sqlite_copy.__name__}"', (setting,))
         )
@@ -110,6 +107,18 @@ class SqliteStore(SqlStore):
 
     def _json_constant(self, value: str | int | bool) -> str:
         return super()._json_constant(value) if isinstance(value, str) else str(int(value))
+
+
+def _portable(host: Host, path: str) -> str:
+    """Write a path as a string that holds in each run and in each checkout of the project."""
+    folders = [("node.data", host.data)]
+    if (sandbox := host.node.launch.sandbox) is not None:
+        folders.append(("project", str(sandbox.project)))
+    for name, folder in folders:
+        for spelling in (folder, os.path.realpath(folder)):
+            if (file := PurePosixPath(path)).is_relative_to(spelling):
+                return f'"{{{name}}}/' + literal(str(file.relative_to(spelling)))[1:]
+    return literal(path)
 
 
 def _kind(declared: str) -> Kind:
