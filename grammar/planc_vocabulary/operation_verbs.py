@@ -56,6 +56,11 @@ VERBS: dict[str, Verb] = {
 PUBLISHING_VERBS = frozenset({"enqueue", "append", "add", "push", "write", "cas"})
 """The verbs whose values a subscriber can be owed."""
 
+PERSISTENT_VERBS = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
+"""The verbs whose effect a final read shows. Dequeued messages are gone, so they need
+`at-least-once`.
+"""
+
 READING_VERBS = frozenset({"read", "contains", "read_all", "watch"})
 """The verbs that change nothing. An operation without a known verb may change anything."""
 

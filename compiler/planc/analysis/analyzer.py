@@ -58,6 +58,8 @@ class Analyzer:
         self.files: dict[str, FileSymbols] = {}
         self.checked: set[str] = set()
         """The files whose declarations have been checked against the limits."""
+        self.unused_values: set[Span] = set()
+        """The values of parameters that have been reported, perhaps for another plan."""
 
     def plan(self, path: str) -> m.Plan | None:
         """Analyse the plan at `path` and its libraries. Return None if the file is not a plan."""
@@ -71,6 +73,7 @@ class Analyzer:
             plan = self.assemble(file, header, symbols)
             if self.is_error_free(file):
                 check_plan(self.problems, plan, self.resolver.names.model)
+                self.check_parameters(file, plan)
             return plan
         if header is None:
             # The file may be incomplete. Errors in its scenarios are still reported.
@@ -258,6 +261,17 @@ class Analyzer:
                 "the plan has no scenarios, so it tests nothing",
                 severity=Severity.WARNING,
             )
+
+    def check_parameters(self, file: SourceTree, plan: m.Plan) -> None:
+        from planc.analysis.parameter_checks import ParameterChecker
+
+        symbols = (
+            symbol
+            for each in map(self.symbols, file.reach())
+            for symbol in (*each.own(), *each.extension_services, *each.groups.values())
+        )
+        declarations = [*filter(None, (each.model for each in symbols)), *plan.declarations]
+        ParameterChecker(self.project, file, plan, declarations).check(self.unused_values)
 
     def assemble(self, file: SourceTree, header: n.Header, symbols: FileSymbols) -> m.Plan:
         body = SettingsBlock(self.resolver, "the plan", header.body)

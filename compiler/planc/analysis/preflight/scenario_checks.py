@@ -9,6 +9,7 @@ from itertools import product
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.preflight.checker_needs import check_needs
 from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_sets import Nodes, one, place
@@ -47,6 +48,7 @@ def check_plan(
     tests = 0
     for scenario in plan.scenarios:
         tests += checks.scenario(scenario)
+        check_needs(problems, plan, scenario)
         if not checks.findings.within(limits.TESTS, tests, scenario.title.span):
             return
 

@@ -14,17 +14,13 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import StaticTimeline
 from planc_vocabulary.operation_semantics import parse_meaning
-from planc_vocabulary.operation_verbs import VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS, canonical_verb
 
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip
 _READS = ("read", "contains", "dequeue", "pop", "txn", "cas", "watch")
-_PERSISTENT = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
-"""The verbs whose effect a final read shows. Dequeued messages are gone, so they need
-`at-least-once`.
-"""
 _REQUIRED_VERBS: dict[str, tuple[tuple[str, ...], ...]] = {
-    "no-lost-writes": (_PERSISTENT,),
+    "no-lost-writes": (PERSISTENT_VERBS,),
     "counter-total": (("increment", "add", "decrement"),),
     "mutually-exclusive": (("acquire",),),
     "fenced": (("write", "add", "append"),),

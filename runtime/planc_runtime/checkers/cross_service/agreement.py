@@ -83,6 +83,10 @@ class Comparison:
         self.error = ""
         self.values: tuple[Values, Values] = ({}, {})
         """The results of the latest read."""
+        self.listed: list[dict[str, list[Hashable]]] = [{}, {}]
+        """The same results as the keys of their rows."""
+        self.longest = [0, 0]
+        """The largest number of rows that each side has returned."""
         self.read_at: float | None = None
         self.rows = 0
         """The number of rows on which the latest read agreed."""
@@ -232,7 +236,9 @@ class Comparison:
             {node: list(map(self._normalizer.key, rows)) for node, rows in side.items()}
             for side in sides
         ]
+        self.listed = keys
         for side, results in enumerate(keys):
+            self.longest[side] = max([self.longest[side], *map(len, results.values())])
             latest = {node: Counter(rows) for node, rows in results.items()}
             if latest != self._counts[side]:
                 self._counts[side], self._changed_at[side] = latest, now

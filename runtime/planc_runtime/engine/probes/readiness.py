@@ -8,6 +8,7 @@ import re
 import shlex
 from dataclasses import dataclass, field
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
@@ -24,7 +25,7 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
 from planc_runtime.interfaces.external_nodes import PodNode
-from planc_runtime.interfaces.images import HasImageReadiness
+from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
@@ -49,10 +50,17 @@ _EXEC_SECONDS = 5.0
 """The allowance for starting a health check on a busy host."""
 _FIRST_PORT_SECONDS = 5.0
 _EXTENSION_PAUSE = 0.1
+REJECTED_FOR = 2.0
+"""The seconds of 4xx responses after which they are shown, although the node may yet get ready."""
 
 
 class NotReady(Exception):
     """A node is not ready. The message gives the probe and its result."""
+
+    def __init__(self, message: str, status: int = 0) -> None:
+        super().__init__(message)
+        self.rejection = status if 400 <= status < 500 else None
+        """The HTTP status, if it blames the request."""
 
 
 @dataclass(slots=True)
@@ -60,6 +68,9 @@ class WaitState:
     """The last result of a readiness probe."""
 
     last: str = "no probe completed"
+    rejection: int | None = None
+    rejected_since: float | None = None
+    """The time since which every probe has had a 4xx status."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +83,9 @@ class Readiness:
     user_code: UserCode
     commands: NodeCommands
     extender: WaitExtender
+    report: ImageProgress | None = None
+    _shown: set[str] = field(default_factory=set)
+    """The services whose rejected probe has been shown."""
     _not_listening: set[str] = field(default_factory=set)
     """The nodes that opened none of their optional ports."""
 
@@ -125,7 +139,7 @@ class Readiness:
                 self._not_listening.add(node.machine)
                 return
             message = self._wrong_address(node, ready.probe) or waiting.last
-            fix = suggest_fix(message)
+            fix = _rejection_fix(waiting.rejection) if waiting.rejection else suggest_fix(message)
             raise CannotRun(
                 f"node {node.display_name} was not ready within {within:g} s: {message}",
                 help="\n".join(
@@ -203,9 +217,29 @@ class Readiness:
             try:
                 return await self.probe(node, ready)
             except NotReady as answer:
-                waiting.last = str(answer)
+                waiting.last, waiting.rejection = str(answer), answer.rejection
+                self._show_lasting_rejection(node, ready, waiting)
             if not await _switch_to_ipv6(node, ready.probe):
                 await asyncio.sleep(PAUSE)
+
+    def _show_lasting_rejection(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
+        """Print a lasting 4xx status once. The wait goes on, because routes may be added late."""
+        if waiting.rejection is None:
+            waiting.rejected_since = None
+            return
+        if waiting.rejected_since is None:
+            waiting.rejected_since = self.context.now()
+        is_due = self.context.now() - waiting.rejected_since >= REJECTED_FOR
+        if not is_due or node.service.name in self._shown or traits_of(self.world.name).simulated:
+            return
+        self._shown.add(node.service.name)
+        if self.report is not None:
+            within = number(ready.within, self.context.scope())
+            self.report(
+                f"waiting up to {within:g} s for {node.display_name} to be ready: {waiting.last}; "
+                f"{self._line(node)}: {_rejection_fix(waiting.rejection)}",
+                True,
+            )
 
     async def _probe_container_until(
         self, node: ClusterNode, container: HasImageReadiness, ready: Ready, waiting: WaitState
@@ -298,6 +332,17 @@ def _has_stopped_listening(node: ClusterNode) -> bool:
     )
 
 
+def _rejection_fix(status: int) -> str:
+    match status:
+        case 401 | 403 | 407:
+            fix = "give `ready` a path that needs no login"
+        case 400 | 421:
+            fix = "let the service accept the node's address as its host, or correct `ready`"
+        case _:
+            fix = "give `ready` a method and a path that the service answers with 200"
+    return f"{fix}; if {status} shows that it is ready, write `has status == {status}` there"
+
+
 def _describe_exit(status: int) -> str:
     return f"signal {-status}" if status < 0 else f"exit status {status}"
 
@@ -322,16 +367,16 @@ async def _probe_http(node: ClusterNode, ready: Ready, request: Http, scope: Sco
     )
     if ready.has is None:
         if answer.status >= 400:
-            raise NotReady(message)
+            raise NotReady(message, answer.status)
         return
-    _require(ready.has, scope.with_names(**names), message)
+    _require(ready.has, scope.with_names(**names), message, answer.status)
 
 
-def _require(condition: object, scope: Scope, response: str) -> None:
+def _require(condition: object, scope: Scope, response: str, status: int = 0) -> None:
     with contextlib.suppress(Missing):
         if value_of(condition, scope):
             return
-    raise NotReady(f"{response}; wanted: {describe(condition)}")
+    raise NotReady(f"{response}; wanted: {describe(condition)}", status)
 
 
 async def _probe_grpc(

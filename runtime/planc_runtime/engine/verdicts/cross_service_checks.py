@@ -55,7 +55,9 @@ from planc_runtime.engine.verdicts.cross_service_values import (
     is_acknowledged,
     is_lookup,
     joined_rows,
+    looks_up_by_result,
     names_of,
+    with_id_field,
 )
 from planc_runtime.engine.verdicts.fault_evidence_checks import faults_of
 from planc_runtime.engine.verdicts.selected_fields import FieldEvidence, selects_fields
@@ -234,11 +236,70 @@ class CrossServiceChecks:
                     verdict, result=Result.INCONCLUSIVE, measured=f"{reason}: {verdict.measured}"
                 )
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
+        if not is_lookup(wanted) and (verdict.result is Result.PASSED or "missing" in kinds):
+            verdict = self._unless_paged(wanted, verdict, requests, snapshots, rule)
+            if verdict.result is Result.INCONCLUSIVE:
+                return verdict
         # No other violation can be the result of a service that was short of CPU time.
         if is_timed and kinds in ({"missing"}, {"still present"}):
             recount = partial(self._still_missing, wanted, requests, rule)
             return await self._extended(verdict, since, within, recount)
         return verdict
+
+    def _unless_paged(
+        self,
+        wanted: Appears,
+        verdict: Verdict,
+        requests: Sequence[Request],
+        snapshots: Sequence[Snapshot],
+        rule: Rule,
+    ) -> Verdict:
+        """Review a verdict that rests on the rows which a list lacks."""
+        if verdict.result is Result.PASSED and rule.at_least_once and not rule.never:
+            return verdict
+        from planc_runtime.engine.verdicts import paged_queries
+        from planc_runtime.engine.verdicts.paged_reads import fault_times
+
+        query, faults = wanted.query, self._faults()
+        source = f"`{query.describe().removeprefix('call ')}`"
+        if rule.never:
+            page = paged_queries.page_of_survivors(query, requests, snapshots[-1], self._sent())
+            return verdict if page is None else page.applied_to(verdict, source)
+        seen = [*self._earlier_snapshots(wanted, rule), *snapshots]
+        page = paged_queries.page_of_appearances(query, requests, seen, rule, fault_times(faults))
+        if page is None:
+            return verdict
+        if verdict.result is Result.PASSED:
+            # `at most once` is the check for a list that is known to be incomplete.
+            remark = f"{source} may have pages of {page.size:,} rows, which could hide a duplicate"
+            return replace(verdict, remarks=[*verdict.remarks, remark])
+        if not page.objection:
+            rest = appearance_verdict(
+                requests, snapshots, replace(rule, at_least_once=False), faults
+            )
+            if rest.result is Result.FAILED:
+                return rest
+        return page.applied_to(verdict, source)
+
+    def _earlier_snapshots(self, wanted: Appears, rule: Rule) -> Iterator[Snapshot]:
+        """Yield what the query has returned to loads and calls before the check."""
+        query, are_records = wanted.query, self._are_records(wanted)
+        if query.kind != "call" or query.arguments[2:] or self.oplog.is_shared:
+            return
+        client, name = query.arguments
+        sent = sent_operations(self.oplog, self.phases)
+        reads = (o for own, o in sent if own is client and o.f == name and o.outcome is Outcome.OK)
+        for read in sorted(reads, key=lambda each: each.invoked):
+            if read.value is None or read.completed is None or read.completed > rule.since:
+                continue
+            ids = ids_in(read.value, wanted.id, are_records=are_records)
+            if not isinstance(ids, Unreadable):
+                yield Snapshot(read.invoked, read.completed, ids)
+
+    def _sent(self) -> list[Operation]:
+        """Return the operations of loads and calls that may have had an effect, in order."""
+        sent = (o for _, o in sent_operations(self.oplog, self.phases))
+        return sorted((o for o in sent if o.outcome is not Outcome.FAIL), key=lambda o: o.invoked)
 
     async def _still_missing(
         self, wanted: Appears, requests: Sequence[Request], rule: Rule
@@ -283,11 +344,14 @@ class CrossServiceChecks:
 
     def _polls(self, wanted: Appears, rule: Rule) -> AppearancePolls:
         are_records = self._are_records(wanted)
+        seeks_field = not are_records and looks_up_by_result(wanted)
         seen = self.notes.rows.setdefault(_source(wanted), {})
 
         def ids_of_this_run(rows: Any) -> list[Any] | Unreadable:
             if rows and isinstance(rows, list | tuple):
                 seen[wanted.describe()] = rows
+            if seeks_field:
+                rows = with_id_field(rows, wanted.id, [e.id for e in self._requests(wanted)])
             ids = ids_in(rows, wanted.id, are_records=are_records)
             if isinstance(ids, Unreadable) or not self.oplog.is_shared:
                 return ids
@@ -408,10 +472,26 @@ class CrossServiceChecks:
         if is_timed and subjects:
             covered_at = max(each.comparison.first_read for each in subjects)
             verdict = _with_slow_pass(verdict, covered_at - since, within)
+        failed = [each for each in compared if each.comparison.state == "differs"]
+        if failed:
+            verdict = self._unless_one_side_is_paged(verdict, failed)
         if is_timed and verdict.result is Result.FAILED:
-            failed = [each for each in compared if each.comparison.state == "differs"]
             recount = partial(self._still_different, failed, keyed=keyed)
             return await self._extended(verdict, since, within, recount)
+        return verdict
+
+    def _unless_one_side_is_paged(self, failure: Verdict, failed: Sequence[Pair]) -> Verdict:
+        from planc_runtime.engine.verdicts.paged_queries import page_of_comparison
+        from planc_runtime.engine.verdicts.paged_reads import fault_times
+
+        sent, times, verdict = self._sent(), fault_times(self._faults()), failure
+        for first, second, comparison in failed:
+            if (found := page_of_comparison((first, second), comparison, sent, times)) is None:
+                return failure
+            side, page = found
+            verdict = page.applied_to(failure, f"`{_names(first, second)[side]}`")
+            if page.objection:
+                break
         return verdict
 
     async def _still_different(self, failed: Sequence[Pair], *, keyed: bool) -> int | None:

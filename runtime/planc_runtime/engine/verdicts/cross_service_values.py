@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.engine.calls.source_reader import Unreadable
 from planc_runtime.history.operation import Operation, Outcome
@@ -95,6 +97,41 @@ def _id_of(row: Any, identity: Any, is_record: bool) -> Any:
 def is_lookup(wanted: Appears) -> bool:
     """Return whether the query is made once for each operation."""
     return _uses_variables(wanted.query, (RESULT, *wanted.operations.parameters))
+
+
+def looks_up_by_result(wanted: Appears) -> bool:
+    """Return whether the id is a parameter that the lookup does not send, and so cannot echo."""
+    parameters = wanted.operations.parameters
+    is_parameter = isinstance(wanted.id, Var) and wanted.id.name in parameters
+    return is_parameter and is_lookup(wanted) and not _uses_variables(wanted.query, parameters)
+
+
+def with_id_field(rows: Any, identity: Var, known: Iterable[Any]) -> Any:
+    """Reduce records that lack the id's own field to the one field that holds the known ids.
+
+    The plan cannot know under which name, or how deep, a service returns what it was sent.
+    """
+    if not isinstance(rows, list | tuple):
+        return rows
+    records = [as_record(row) for row in rows]
+    if not all(isinstance(each, Mapping) and identity.name not in each for each in records):
+        return rows
+    ids, leaves = set(map(canonical, known)) - {None}, [dict(_leaves(each)) for each in records]
+    found = {(path, key) for e in leaves for path, v in e.items() if (key := canonical(v)) in ids}
+    counts = Counter(path for path, _ in found)
+    # A numeric id of the service may equal a few of the values by chance.
+    best = [path for path, count in counts.items() if count == max(counts.values())]
+    if len({tuple(canonical(each.get(path)) for each in leaves) for path in best}) != 1:
+        return rows
+    return [each.get(best[0]) for each in leaves]
+
+
+def _leaves(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[tuple[Any, ...], Any]]:
+    if isinstance(value, Mapping | list):
+        for name, item in value.items() if isinstance(value, Mapping) else enumerate(value):
+            yield from _leaves(item, (*path, name))
+    else:
+        yield path, value
 
 
 def _uses_variables(step: Step, names: Collection[str]) -> bool:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.canonical_values import canonical
@@ -121,7 +123,30 @@ class HistoryChecks:
         if verdict.result is Result.PASSED and self._needs_reads_for_sessions(wanted):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             verdict = check()
+        verdict = self._unless_paged(prop, verdict, self._history(wanted), options)
         return holds_across(prop, verdict, self._history(wanted), faults)
+
+    def _unless_paged(
+        self, prop: str, verdict: Verdict, history: History, options: Mapping[str, Any]
+    ) -> Verdict:
+        """Review a failure after the last of its reads, because a lagging list looks paged too."""
+        if verdict.result is not Result.FAILED or not any(
+            isinstance(each.value, list | tuple) for each in history
+        ):
+            return verdict
+        from planc_runtime.engine.verdicts.paged_queries import is_api
+        from planc_runtime.engine.verdicts.paged_reads import unless_paged
+
+        def check(rest: History) -> Verdict:
+            return run_checker(prop, rest, options, self.config)
+
+        clients = [
+            *(each.client for each in self.phases.workloads),
+            *(client for client, _ in self.oplog.calls),
+        ]
+        return unless_paged(
+            prop, verdict, history, check, self._faults(), is_api=any(map(is_api, clients))
+        )
 
     def _needs_reads_for_sessions(self, wanted: HistoryIs) -> bool:
         """Return whether final reads must replace a session. Earlier simulators send none."""
@@ -147,6 +172,9 @@ class HistoryChecks:
         if not len(history):
             return vacuous(prop, f"no operation was made {window}")
         verdict = await self._run_checker(wanted, history)
+        if not _has_own_model(wanted):
+            options = {} if wanted.model is None else {"model": wanted.model}
+            verdict = self._unless_paged(prop, verdict, history, options)
         if verdict.result is Result.FAILED:
             verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])
         from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
@@ -227,6 +255,7 @@ class HistoryChecks:
                 verdicts = [self._check_call_durability(each) for each in call_histories]
                 if all(verdict.result is not Result.FAILED for verdict in verdicts):
                     break
+            verdicts = [self._check_call_durability(e, is_last=True) for e in call_histories]
         keys = {canonical(operation.key) for each in call_histories for operation in each}
 
         def of_loads() -> History:
@@ -238,12 +267,10 @@ class HistoryChecks:
 
         if self.phases.workloads:
             options = {"faults": self._faults()}
-            verdicts.insert(
-                0,
-                await self.convergence.converged(
-                    lambda: run_checker(LOST, of_loads(), options, self.config)
-                ),
+            verdict = await self.convergence.converged(
+                lambda: run_checker(LOST, of_loads(), options, self.config)
             )
+            verdicts.insert(0, self._unless_paged(LOST, verdict, of_loads(), options))
         histories = [of_loads(), *call_histories]
         verdict = durable_across(worst(*verdicts), histories, self._faults())
         return self._durable_in_each_cluster(verdict, histories)
@@ -266,11 +293,14 @@ class HistoryChecks:
                 verdict = durable_across(verdict, own, restarts)
         return verdict
 
-    def _check_call_durability(self, history: History) -> Verdict:
+    def _check_call_durability(self, history: History, *, is_last: bool = False) -> Verdict:
         """Check the durability of calls. They are not in the main history, so their indices are
         dropped.
         """
-        verdict = run_checker(LOST, history, {"faults": self._faults()}, self.config)
+        options = {"faults": self._faults()}
+        verdict = run_checker(LOST, history, options, self.config)
+        if is_last:
+            verdict = self._unless_paged(LOST, verdict, history, options)
         data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
         return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)
 

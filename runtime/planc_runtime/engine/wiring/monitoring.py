@@ -15,6 +15,7 @@ from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.wiring.state import RunState
@@ -41,7 +42,9 @@ def build_monitoring(run: RunState) -> Monitoring:
     recorder, faults = run.recorder, run.faults
     user_code = UserCode(config, topology, recorder, run.oplog, run.overload, run.time_limit)
     commands = NodeCommands(config, world, context)
-    readiness = Readiness(config, world, context, user_code, commands, run.extender)
+    readiness = Readiness(
+        config, world, context, user_code, commands, run.extender, progress_reporter(config)
+    )
     status_probe = StatusProbe(context, user_code, commands, config.added)
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)

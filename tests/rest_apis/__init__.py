@@ -1,0 +1,1 @@
+"""Checks of ordinary REST APIs, from a plan to its verdict."""
