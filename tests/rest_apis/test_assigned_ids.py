@@ -24,6 +24,11 @@ CLIENTS = {
     "whole reply": f'create(v) {POST} returns json; show(id) GET "/wrapped/{{id}}" returns json',
     "envelope": f"create(v) {POST} returns json.data; show(id) {GET} returns json",
     "location": f"create(v) {POST} returns headers.location; show(id) {GET} returns json.text",
+    "whole location": f'create(v) {POST} returns headers["Location"]; show(url) GET "{{url}}"',
+    "a guessed key": (
+        'add(title, v) POST "/notes" json { title: title, text: v } returns json.id; '
+        f"read(id) {GET}"
+    ),
     "no GET": f"create(v) {POST} returns json.id",
     "only a list": f'create(v) {POST}; notes() GET "/notes" returns json.items',
     "list of texts": f'create(v) {POST}; notes() GET "/notes" returns json.items.text',

@@ -68,3 +68,18 @@ def test_a_page_does_not_show_that_a_row_is_gone(project: Path, size: int, verdi
     [summary] = ran(project, plan(client, ONLY_WRITES, check, PAGE=size, BUG="keeps deleted"))
 
     assert summary.verdict == verdict, summary.because
+
+
+def test_a_short_list_is_a_loss_if_another_node_returns_more(project: Path) -> None:
+    load = "workload load on app {"
+    text = plan(CLIENT, ONLY_WRITES, PAGE="{(node.index - 1) * 5}").replace("nodes 1", "nodes 2")
+    calls = "".join(
+        f'  call api.add("v{n}") on n1\n  call api.add("v{n}") on n2\n' for n in range(9)
+    )
+    check = (
+        "expect every acknowledged api.add per v appears at least once in call api.read() within 1s"
+    )
+
+    [summary] = ran(project, f'{text.partition(load)[0]}scenario "it" {{\n{calls}  {check}\n}}\n')
+
+    assert summary.verdict == "failed", summary.because

@@ -18,7 +18,7 @@ from planc_runtime.history.verdict import Result, Verdict
 _USUAL_SIZES = frozenset({5, 10, 12, 15, 16, 20, 24, 25, 30, 32, 40, 48, 60, 64, 128, 256, 512})
 _USUAL_STEP = 50
 _FEW = 3
-"""The number of writes that a service may store out of order, or lose by chance in any pattern."""
+"""The number of writes that a service may store out of order, or lose at random in any pattern."""
 _FIX = (
     "make the query return every row, as with a larger page size in its URL, or read each record "
     "by its id: expect every acknowledged CLIENT.CREATE by VALUE appears at least once in "

@@ -12,6 +12,7 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Severity
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS
+from planc_vocabulary.parameter_roles import CERTAIN_KEYS
 
 _DURABILITY = "no-lost-writes"
 _ADDS, _MESSAGES = (
@@ -129,13 +130,13 @@ def _undecided_durability(
         own = [each for owner, each in sent if owner is client]
         reads = [each for each in client.operations if meaning_of(each).verb == "read"]
         read = next((each for each in reads if each.name == "read"), reads[0] if reads else None)
-        writes = [each for each in map(meaning_of, own) if each.verb in PERSISTENT_VERBS]
+        writes = [each for each in own if meaning_of(each).verb in PERSISTENT_VERBS]
         if read is None:
             reason = f"the client `{client.name}` has no `read`"
         elif len(read.parameters) > 1:
             reason = f"`{read.name}` takes more than a key"
-        elif read.parameters and writes and all(_names_no_key(each) for each in writes):
-            reason = f"`{read.name}` takes a key, but no write does"
+        elif read.parameters and writes and all(_lacks_key(each, read) for each in writes):
+            reason = f"`{read.name}` takes a key that no write chooses"
         else:
             continue
         return f"{reason}, so nothing can be read back", read_back_advice(client, own)
@@ -148,5 +149,10 @@ def _undecided_durability(
     return None
 
 
-def _names_no_key(write: Meaning) -> bool:
-    return write.key is None and bool(write.roles)
+def _lacks_key(write: m.Operation, read: m.Operation) -> bool:
+    """Return whether a write has no key, or returns the one that the read takes."""
+    if meaning_of(write).key is None:
+        return bool(write.parameters)
+    [key] = read.parameters
+    is_returned = isinstance(write.returns, m.Member) and write.returns.field == key
+    return is_returned and {key, *CERTAIN_KEYS}.isdisjoint(write.parameters)

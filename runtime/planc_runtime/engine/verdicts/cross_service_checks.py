@@ -103,6 +103,8 @@ class CrossServiceChecks:
     notes: CrossServiceNotes
     is_as_written: bool = True
     """False for the additional check of a single node."""
+    as_written: asyncio.Future[Verdict] | None = None
+    """For such a check, the verdict on the calls as written."""
 
     @property
     def _may_add_reads(self) -> bool:
@@ -130,12 +132,19 @@ class CrossServiceChecks:
     async def _on_all_nodes(
         self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
     ) -> Verdict:
+        main: asyncio.Future[Verdict] = asyncio.get_running_loop().create_future()
+
         async def check(variant: Appears | Agrees, reader: SourceReader, node: str) -> Verdict:
             pace = self.pace.of_node(node)
             checks = replace(self, reader=reader, pace=pace, is_as_written=not node)
+            checks = replace(checks, as_written=main) if node else checks
             if isinstance(variant, Appears):
-                return await checks._appears(variant, since, within, is_timed)
-            return await checks._agrees(variant, since, within, is_timed)
+                verdict = await checks._appears(variant, since, within, is_timed)
+            else:
+                verdict = await checks._agrees(variant, since, within, is_timed)
+            if not node:
+                main.set_result(verdict)
+            return verdict
 
         if self._may_add_reads:
             return await with_replicas(wanted, check, self.reader, self.replicas, since + within)
@@ -189,6 +198,13 @@ class CrossServiceChecks:
             kind=ResultKind.OVERLOAD,
         )
 
+    async def _unless_complete_elsewhere(self, verdict: Verdict, reviewed: Verdict) -> Verdict:
+        """Keep the failure of one node if another has shown that the list has no limit."""
+        if self.as_written is None or reviewed.result is verdict.result:
+            return reviewed
+        is_complete = (await asyncio.shield(self.as_written)).result is Result.PASSED
+        return verdict if is_complete else reviewed
+
     # --- appears --------------------------------------------------------------------------------
 
     async def _appears(
@@ -237,7 +253,8 @@ class CrossServiceChecks:
                 )
         kinds = {kind for kind, count in verdict.data.get("violations", {}).items() if count}
         if not is_lookup(wanted) and (verdict.result is Result.PASSED or "missing" in kinds):
-            verdict = self._unless_paged(wanted, verdict, requests, snapshots, rule)
+            reviewed = self._unless_paged(wanted, verdict, requests, snapshots, rule)
+            verdict = await self._unless_complete_elsewhere(verdict, reviewed)
             if verdict.result is Result.INCONCLUSIVE:
                 return verdict
         # No other violation can be the result of a service that was short of CPU time.
@@ -474,7 +491,8 @@ class CrossServiceChecks:
             verdict = _with_slow_pass(verdict, covered_at - since, within)
         failed = [each for each in compared if each.comparison.state == "differs"]
         if failed:
-            verdict = self._unless_one_side_is_paged(verdict, failed)
+            reviewed = self._unless_one_side_is_paged(verdict, failed)
+            verdict = await self._unless_complete_elsewhere(verdict, reviewed)
         if is_timed and verdict.result is Result.FAILED:
             recount = partial(self._still_different, failed, keyed=keyed)
             return await self._extended(verdict, since, within, recount)

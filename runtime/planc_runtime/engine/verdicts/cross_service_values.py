@@ -119,7 +119,7 @@ def with_id_field(rows: Any, identity: Var, known: Iterable[Any]) -> Any:
     ids, leaves = set(map(canonical, known)) - {None}, [dict(_leaves(each)) for each in records]
     found = {(path, key) for e in leaves for path, v in e.items() if (key := canonical(v)) in ids}
     counts = Counter(path for path, _ in found)
-    # A numeric id of the service may equal a few of the values by chance.
+    # A numeric id of the service may equal a few of the values by coincidence.
     best = [path for path, count in counts.items() if count == max(counts.values())]
     if len({tuple(canonical(each.get(path)) for each in leaves) for path in best}) != 1:
         return rows

@@ -75,7 +75,7 @@ def page_of_comparison(
         return None  # A duplicate is no row of a further page.
     origins = _origins(_listed(values), operations)
     if origins is None:
-        # The order of the longer list has to stand in for the order of the writes.
+        # The order of the longer list replaces the order of the writes.
         writes, fault_times = {row: Write(-at, -at) for at, row in enumerate(whole, 1)}, ()
     else:
         writes = {row: _write(o) for row, o in zip(whole, origins, strict=True)}
@@ -105,9 +105,11 @@ def page_of_survivors(
     for name in sorted(names):
         created = [o for o in others if o.f == name and deleted.isdisjoint(_values(o))]
         if (origins := _origins(last.ids, created)) is not None:
-            writes = {id(o): _write(o) for o in created if o.outcome is Outcome.OK}
+            writes: dict[Hashable, Write] = {
+                id(o): _write(o) for o in created if o.outcome is Outcome.OK
+            }
             read = ListRead(last.began, last.ended, list(map(id, origins)))
-            page = find_page(dict[Hashable, Write](writes), [read], (), is_api=asks_api(query))
+            page = find_page(writes, [read], (), is_api=asks_api(query))
             if page is not None and not page.objection:
                 return page
     return None
