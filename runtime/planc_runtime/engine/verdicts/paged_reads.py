@@ -22,7 +22,14 @@ _OF_MEMBERS = frozenset(
 
 
 def fault_times(faults: Iterable[Fault | FaultWindow]) -> list[float]:
-    return [time for each in faults for time in (each.start, each.end) if time is not None]
+    """Return the times at which a fault may have changed what a service stores."""
+    times = []
+    for each in faults:
+        times += [each.start] if each.end is None else [each.start, each.end]
+        # A node may serve just after the start of its restart, and just before the end.
+        if each.restarts and each.end is not None:
+            times.append((each.start + each.end) / 2)
+    return times
 
 
 @dataclass(slots=True)
