@@ -79,7 +79,8 @@ def test_every_line_of_the_tables_compiles(project: Path) -> None:
     (project / "plans/page.plan").write_text(PLAN + "".join(scenarios))
 
     assert len(LINES) > 35
-    assert [each.message for each in check(cache=False).diagnostics] == []
+    # The page's one workload cannot have the operations of every property.
+    assert [e.message for e in check(cache=False).diagnostics if e.code != "PLC0583"] == []
 
 
 @pytest.mark.system
