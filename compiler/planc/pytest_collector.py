@@ -26,7 +26,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from planc.atomic_write import write_atomically
-from planc_vocabulary.module_header import generated_from
+from planc_vocabulary.module_header import generated_from, without_skip
 
 if TYPE_CHECKING:
     from planc.pipeline import PlanResult, Result
@@ -354,7 +354,8 @@ def _current_modules(result: Result, config: pytest.Config) -> Path:
 
 
 def _stale_modules(result: Result) -> list[PlanResult]:
-    return [each for each in result.modules if _read(f"{result.root}/{each.output}") != each.text]
+    texts = ((each, _read(f"{result.root}/{each.output}") or "") for each in result.modules)
+    return [each for each, text in texts if without_skip(text) != each.text]
 
 
 def _write_modules(result: Result, folder: Path) -> Path:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import glob
 import os
 import re
+import shlex
 import shutil
 import sys
 import sysconfig
@@ -28,8 +29,8 @@ DRIVER_EXTRAS = {
     "pymysql": "sql",
 }
 """The extra of planc that provides each driver of the bundled libraries."""
-_INSTALLERS = {"maven::kafka": "python -m planc_libraries.kafka_install"}
-"""The commands for servers that neither Debian nor conda-forge has."""
+_INSTALLERS = {"maven::kafka": "planc_libraries.kafka_install"}
+"""The modules that install servers that neither Debian nor conda-forge has."""
 _ELF_MAGIC = b"\x7fELF"
 
 
@@ -92,14 +93,46 @@ def _expand(folder: Path, path: str) -> list[Path]:
 def install_package(package: str) -> str:
     """Return the command that installs a system package. `CHANNEL::NAME` is a conda package."""
     if package in _INSTALLERS:
-        return _INSTALLERS[package]
+        return f"{python_command()} -m {_INSTALLERS[package]}"
     return f"{'micromamba' if '::' in package else 'apt'} install {package}"
+
+
+def python_command() -> str:
+    """Return the word with which a user's shell runs planc's Python."""
+    found = shutil.which("python")
+    is_ours = found is not None and Path(found).parent == Path(sys.executable).parent
+    return "python" if is_ours else shlex.quote(sys.executable)
 
 
 def install_module(module: str) -> str:
     """Return the command that installs a Python module."""
     extra = DRIVER_EXTRAS.get(module.partition(".")[0])
-    return f"pip install 'planc[{extra}]'" if extra else f"pip install {module}"
+    return install_extra(extra) if extra else install_wheels(module)
+
+
+def install_extra(extra: str) -> str:
+    """Return the command that installs an extra of planc."""
+    return install_wheels(f"planc[{extra}]")
+
+
+def install_wheels(*requirements: str, into: Path | None = None) -> str:
+    """Return the command that adds packages to planc's environment, or to the one `into`."""
+    from planc_vocabulary.installation import install_command
+
+    return install_command(requirements, into)
+
+
+def import_advice(module: str, root: Path) -> str:
+    """Return the remedy for a module that only the project's environment has, or ""."""
+    from planc_vocabulary.project_environment import separate
+
+    top, project = module.partition(".")[0], separate(root)
+    if project is None or top in sys.stdlib_module_names or not in_environment(top, project):
+        return ""
+    from planc_vocabulary.installation import module_advice
+
+    extra = DRIVER_EXTRAS.get(top)
+    return module_advice(top, project, f"planc[{extra}]" if extra else "")
 
 
 def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
@@ -121,12 +154,12 @@ def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
     return found
 
 
-def command_has_module(name: str, service_folder: str, root: Path) -> bool:
-    """Return whether the project's environment has a module that a service's command needs."""
+def command_environment(service_folder: str, root: Path) -> Path | None:
+    """Return the environment for the modules of a service with a command, unless it is planc's."""
     from planc_vocabulary.project_environment import separate
 
     # A bundled library needs its modules for its clients, which run in planc's environment.
-    return service_folder != BUNDLED_FOLDER and in_environment(name, separate(root))
+    return None if service_folder == BUNDLED_FOLDER else separate(root)
 
 
 def in_environment(name: str, environment: Path | None) -> bool:

@@ -26,6 +26,7 @@ from planc_vocabulary.platform_support import (
     unsupported_reason,
     way_to_linux,
 )
+from planc_vocabulary.program_lookup import install_extra
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -74,7 +75,7 @@ def _status(backend: str) -> str:
     if not runs_natively(backend):
         return f"not available on {host_system()}; fix: run planc {way_to_linux()}"
     if backend == "kubernetes" and find_spec("kubernetes_asyncio") is None:
-        return "not available: its packages are missing; fix: pip install 'planc[kubernetes]'"
+        return f"not available: its packages are missing; fix: {install_extra('kubernetes')}"
     if backend == "external" and host_system() != LINUX:
         return "available with limits: `--allow-host` does not confine commands and C libraries"
     return "available"

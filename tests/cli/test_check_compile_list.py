@@ -89,7 +89,10 @@ def test_bad_files_are_findings(project: Path, planc: Planc, verb: str, data: by
 
 
 def test_compiling_writes_what_has_changed(project: Path, planc: Planc) -> None:
-    assert planc("compile").out == f"wrote {MODULE}\n1 module, 1 changed\n"
+    assert (
+        planc("compile").out
+        == f"wrote {MODULE}\nwrote generated/conftest.py\n1 module, 1 changed\n"
+    )
     assert planc("compile").out == "1 module, 0 changed\n"
     (project / "plans/small.plan").rename(project / "plans/tiny.plan")
     done = planc("compile")

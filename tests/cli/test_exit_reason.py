@@ -90,8 +90,14 @@ def test_a_run_that_skips_everything_says_so(project: Path, planc: Planc) -> Non
     assert last_line(done.out) == "exit status 4: every scenario was skipped"
 
 
-def test_options_of_a_missing_plugin_get_a_fix_that_works(project: Path, planc: Planc) -> None:
-    (project / "pytest.ini").write_text("[pytest]\naddopts = --flake8\n")
+def test_options_of_a_missing_plugin_are_ignored(project: Path, planc: Planc) -> None:
+    (project / "pytest.ini").write_text("[pytest]\naddopts = --flake8 --ds shop.settings\n")
+    assert "1 passed" in planc("run", "-k", "moment").out
+    assert planc("run", "-k", "moment", "--", "--flake8").status == 2
+
+
+def test_a_missing_plugin_gets_a_fix_that_works(project: Path, planc: Planc) -> None:
+    (project / "pytest.ini").write_text("[pytest]\naddopts = -p no_such_plugin\n")
     assert "`pytest: isolated`" in planc("run", "-k", "moment").err
 
     with (project / "planc.yaml").open("a") as settings:

@@ -136,11 +136,11 @@ def test_init_and_check_name_what_is_missing(
     assert main(["init", str(tmp_path), "--system", "PostgreSQL"]) == 0
     out = capsys.readouterr().out
     assert "`postgres`, which is not installed: `apt install postgresql`\n" in out
-    assert "`psycopg`, which is not installed: `pip install 'planc[sql]'`\n" in out
+    assert f"`psycopg`, which is not installed: `{program_lookup.install_extra('sql')}`\n" in out
     assert main(["init", str(tmp_path), "--system", "valkey"]) == 0
     assert "`micromamba install conda-forge::valkey-server`" in capsys.readouterr().out
     assert main(["init", str(tmp_path), "--system", "kafka"]) == 0
-    assert "installed: `python -m planc_libraries.kafka_install`" in capsys.readouterr().out
+    assert "python -m planc_libraries.kafka_install`" in capsys.readouterr().out
     main(["check", str(tmp_path / "plans/postgres.plan"), "--on", "local"])
     out = capsys.readouterr().out
     assert "--> plans/postgres.plan:" in out

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from planc.diagnostics import Severity, nearest
 from planc.source.span import Span
 from planc_vocabulary import bundled_libraries
-from planc_vocabulary.program_lookup import find_module
+from planc_vocabulary.program_lookup import find_module, import_advice, install_module
 
 if TYPE_CHECKING:
     from planc.analysis.project_loader import Project, SourceTree
@@ -27,7 +27,7 @@ class PythonModules:
     def __init__(self, project: Project) -> None:
         self.project = project
 
-    def check(self, reference: str, span: Span, help: str = "") -> None:
+    def check(self, reference: str, span: Span, *, is_driver: bool = False) -> None:
         """Warn about a missing module. It may still be installed on the host that runs the plan."""
         if span.path not in self.project.files:
             return  # The span is in an editor buffer that has no file.
@@ -54,11 +54,14 @@ class PythonModules:
         known = [file.stem for folder in (root / plan_folder, root) for file in folder.glob("*.py")]
         suggestion = nearest(module, known)
         places = " and ".join(f"`{each}`" for each in candidates[:4:2])
+        help = import_advice(module, root) or (suggestion and f"did you mean `{suggestion}`?")
+        if not help and is_driver:
+            help = install_module(module.partition(".")[0])
         self.project.problems.report(
             "missing-python",
             span,
             f"there is no module `{module}`",
-            help=f"did you mean `{suggestion}`?" if suggestion else help or f"looked for {places}",
+            help=help or f"looked for {places}",
             severity=Severity.WARNING,
         )
 

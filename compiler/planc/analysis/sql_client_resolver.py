@@ -50,8 +50,7 @@ def driver(body: SettingsBlock, node: n.Client) -> str | None:
             help='write only the name of its module: `over sql "psycopg"`',
         )
     elif name and body.resolver.modules is not None:
-        package = name.partition(".")[0]
-        body.resolver.modules.check(name, node.reference.span, help=f"pip install {package}")
+        body.resolver.modules.check(name, node.reference.span, is_driver=True)
     return f"{name}:connect"
 
 

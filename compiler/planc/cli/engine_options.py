@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Collection
-from contextlib import AbstractContextManager, nullcontext
+import sys
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -34,25 +35,59 @@ class Place:
     backends: Collection[str] = ()
     engine: Description | None = None
     """None for this host."""
+    advice: str = ""
+    """What to print after the sessions, which will fail."""
 
     def sessions(self, root: Path, config: Config) -> AbstractContextManager[None]:
         """Return the context in which the command starts its sessions."""
         if self.engine is None:
-            return nullcontext()
+            return _followed_by(self.advice)
         from planc.runner.engine.runner_container import runner_container
 
         arguments = [OPT_IN] if self.engine.address.is_remote else []
         return runner_container(self.engine, self.backends, root, config, arguments, print_line)
 
 
-def place_of(options: argparse.Namespace, backends: Collection[str]) -> Place:
-    """Return where some backends run, the command's own first. Raises UsageError if nowhere."""
+@contextmanager
+def _followed_by(advice: str) -> Iterator[None]:
+    try:
+        yield
+    except UsageError as error:
+        raise _with_advice(error, advice) from error.__cause__
+    if advice:
+        sys.stdout.flush()
+        print(f"help: {advice}", file=sys.stderr)
+
+
+def _with_advice(error: UsageError, advice: str) -> UsageError:
+    error.help = "; or ".join(filter(None, (error.help, advice)))
+    return error
+
+
+def place_of(
+    options: argparse.Namespace, backends: Collection[str], plans: Sequence[str | Path] = ()
+) -> Place:
+    """Return where some backends run, the command's own first. Raises UsageError if nowhere.
+
+    `plans` are the paths of the selected plans.
+    """
     is_plain = "docker" not in backends and all(map(runs_natively, backends))
     if is_plain or "kubernetes" in backends or getattr(options, "dask", None):
         return Place()
+    from planc.cli.local_advice import local_advice
     from planc.runner.engine.choice import engine_for
 
-    engine = engine_for(backends, OPT_IN, is_allowed=options.allow_remote_engine)
+    advice: list[str] = []
+    plans = plans if next(iter(backends)) == "docker" else ()
+    try:
+        engine = engine_for(
+            backends,
+            OPT_IN,
+            is_allowed=options.allow_remote_engine,
+            on_missing=lambda: advice.append(local_advice(plans)),
+        )
+    except UsageError as error:
+        raise _with_advice(error, local_advice(plans)) from None
     if engine is not None and getattr(options, "pdb", False):
         raise UsageError("the runner container has no terminal for `--pdb`", "leave it out")
-    return Place(backends, engine)
+    return Place(backends, engine, *advice)

@@ -99,9 +99,9 @@ def _flag(name: str) -> str:
 
 def require_extra() -> None:
     if not all(map(importlib.util.find_spec, ("aiohttp", "kubernetes_asyncio"))):
-        raise UsageError(
-            "the extra `kubernetes` is not installed", "python -m pip install 'planc[kubernetes]'"
-        )
+        from planc_vocabulary.program_lookup import install_extra
+
+        raise UsageError("the extra `kubernetes` is not installed", install_extra("kubernetes"))
 
 
 def read_target(options: argparse.Namespace, backends: Collection[str]) -> Target | None:

@@ -68,7 +68,9 @@ def _processes(text: str) -> str:
 def _require_xdist() -> None:
     """Raise UsageError if pytest-xdist is missing from the environment."""
     if importlib.util.find_spec("xdist") is None:
-        raise UsageError("`-n` needs pytest-xdist", "python -m pip install pytest-xdist")
+        from planc_vocabulary.program_lookup import install_wheels
+
+        raise UsageError("`-n` needs pytest-xdist", install_wheels("pytest-xdist"))
 
 
 def _simulator(text: str) -> int:

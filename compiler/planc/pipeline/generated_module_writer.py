@@ -10,6 +10,7 @@ import os
 
 from planc_vocabulary import bundled_libraries
 from planc_vocabulary.module_header import generated_from as generated_from
+from planc_vocabulary.module_header import without_skip
 from planc_vocabulary.system_calls.paths import relative_path
 
 TYPE_CHECKING = False
@@ -95,10 +96,10 @@ def drift(result: Result) -> list[Drift]:
 def _drift_of(root: str, plan: PlanResult) -> Drift | None:
     if plan.text is None:
         return None
-    old = _read(os.path.join(root, plan.output))
+    old = read_text(os.path.join(root, plan.output))
     if old is None:
         return Drift("missing", plan.output, plan.path, "", plan.text)
-    if old != plan.text:
+    if without_skip(old) != plan.text:
         return Drift("stale", plan.output, plan.path, old, plan.text)
     return None
 
@@ -117,7 +118,7 @@ def _orphans(result: Result) -> Iterator[Drift]:
             if plan is None or path in taken:
                 continue
             if plan in known or not _is_module_of(root, config, plan, path):
-                yield Drift("orphaned", path, plan, _read(os.path.join(root, path)) or "", "")
+                yield Drift("orphaned", path, plan, read_text(os.path.join(root, path)) or "", "")
 
 
 def _is_module_of(root: str, config: Config, plan: str, path: str) -> bool:
@@ -126,7 +127,7 @@ def _is_module_of(root: str, config: Config, plan: str, path: str) -> bool:
     return path in module_paths and os.path.exists(bundled_libraries.locate(root, plan))
 
 
-def _read(path: str) -> str | None:
+def read_text(path: str) -> str | None:
     try:
         # Git may check a module out with CRLF, which does not make it stale.
         with open(path, encoding="utf-8-sig") as file:
@@ -153,10 +154,11 @@ def diff(drifts: list[Drift]) -> str:
 # --- writing ------------------------------------------------------------------------------------
 
 
-def write(result: Result) -> list[Drift]:
+def write(result: Result, *, upgrades: bool = False) -> list[Drift]:
     """Write all changed modules and remove orphans, or raise OutputError and change nothing.
 
-    Modules that are up to date are not touched.
+    Modules that are up to date are not touched. If all are, only `upgrades` adds their guard
+    against a missing planc, so that a run does not change a clean checkout.
     """
     drifts = drift(result)
     root = result.root
@@ -169,6 +171,10 @@ def write(result: Result) -> list[Drift]:
         from planc.pipeline.project_diagnostics import not_generated
 
         raise OutputError([not_generated(each.path, each.plan) for each in handwritten])
+    if drifts or upgrades:
+        from planc.pipeline.missing_planc_guard import with_guard
+
+        drifts = with_guard(result, drifts)
     _Transaction(root).put(drifts)
     return drifts
 

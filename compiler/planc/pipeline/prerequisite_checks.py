@@ -205,26 +205,27 @@ class Prerequisites:
             for need in (each for each in service.needs if each.form == "module"):
                 if not self._is_installed(need, folders):
                     message = f"the service `{service.name}` needs `{need.name}` for its clients"
-                    yield need.span, message, _install_hints(need)
+                    yield need.span, message, _install_hints(need, self.root)
             return
         if self._has_image(service):
             return
         lacking = [need for need in service.needs if not self._is_installed(need, folders)]
-        if self.backend != "sim" and service.command is not None:
+        project = None
+        if lacking and self.backend != "sim" and service.command is not None:
+            project = program_lookup.command_environment(service.folder, self.root)
             lacking = [
                 need
                 for need in lacking
-                if need.form != "module"
-                or not program_lookup.command_has_module(need.name, service.folder, self.root)
+                if need.form != "module" or not program_lookup.in_environment(need.name, project)
             ]
         if service.build_command is not None:
             lacking = [need for need in lacking if all(e.form != "path" for e in need.sources)]
         for need in lacking:
             message = f"the service `{service.name}` needs `{need.name}`, which is not installed"
-            yield need.span, message, _install_hints(need)
+            yield need.span, message, _install_hints(need, self.root, project)
         if service.tls and program_lookup.find_module("cryptography") is None:
             message = "certificates need the Python package `cryptography`"
-            yield service.span, message, "pip install 'planc[tls]'"
+            yield service.span, message, program_lookup.install_extra("tls")
         if service.build_command is not None:
             # The build may create any other program or module.
             if self.backend != "sim" or service.command is None:
@@ -338,12 +339,12 @@ class Prerequisites:
             if _uses_generated_values(part) and program_lookup.find_module("hypothesis") is None:
                 assert isinstance(part, m.Item)
                 message = "generated values need the Python package `hypothesis`"
-                yield part.span, message, "pip install 'planc[inputs]'"
+                yield part.span, message, program_lookup.install_extra("inputs")
             if isinstance(part, m.Client):
                 row = get_protocol(part.over)
                 if row.module and program_lookup.find_module(row.module) is None:
                     message = f"a client over {part.over} needs the Python package `{row.module}`"
-                    yield part.span, message, f"pip install 'planc[{row.extra}]'"
+                    yield part.span, message, program_lookup.install_extra(row.extra)
         folders = tuple(dict.fromkeys((self._folder, *libraries, *self._project)))
         for part in parts:
             reference = _reference(part)
@@ -416,17 +417,19 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
     return program_lookup.script_of_wheel(need.name, wheel, root) if wheel else None
 
 
-def _install_hints(need: m.Need) -> str:
+def _install_hints(need: m.Need, root: Path, into: Path | None = None) -> str:
+    if need.form == "module" and (advice := program_lookup.import_advice(need.name, root)):
+        return advice
     # An absolute path only says where a package puts the program.
     sources = [each for each in need.sources if not os.path.isabs(each.name)]
-    return " or ".join(map(_install_hint, sources or need.sources))
+    return " or ".join(_install_hint(each, into) for each in sources or need.sources)
 
 
-def _install_hint(source: m.Source) -> str:
+def _install_hint(source: m.Source, into: Path | None) -> str:
     if source.form == "path":
         return f"put it at `{source.name}`, relative to this file or to the project root"
     if source.form == "wheel":
-        return f"`pip install {shlex.quote(source.name)}`"
+        return f"`{program_lookup.install_wheels(source.name, into=into)}`"
     return f"`{program_lookup.install_package(source.name)}`"
 
 

@@ -112,7 +112,7 @@ def check_capabilities(
             scenario
             for result in results
             for scenario in (result.index or {}).get("scenarios", ())
-            if _runs_on(scenario, name)
+            if runs_on(scenario, name)
         ]
         for scenario in scenarios:
             found += _missing_on_backend(scenario, name)
@@ -130,7 +130,7 @@ def _unknown_backend(name: str, known: list[str]) -> Diagnostic:
     )
 
 
-def _runs_on(scenario: dict[str, Any], backend: str) -> bool:
+def runs_on(scenario: dict[str, Any], backend: str) -> bool:
     if scenario["only_on"] and backend not in scenario["only_on"]:
         return False
     return backend not in scenario["skip_on"]

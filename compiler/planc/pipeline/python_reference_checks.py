@@ -11,7 +11,12 @@ from pathlib import Path
 
 from planc.diagnostics import did_you_mean
 from planc.python_syntax import syntax_tree
-from planc_vocabulary.program_lookup import DRIVER_EXTRAS, find_module, install_module
+from planc_vocabulary.program_lookup import (
+    DRIVER_EXTRAS,
+    find_module,
+    import_advice,
+    install_module,
+)
 
 _DYNAMIC_MARKERS = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
 """A module that contains one of these can define names that its source does not show."""
@@ -43,7 +48,7 @@ class PythonReferenceChecker:
         if find_module(module, folders) is None:
             known = (file.stem for folder in folders for file in folder.glob("*.py"))
             folder_list = ", ".join(f"`{self._display(folder)}`" for folder in folders)
-            help = _driver_hint(module) or did_you_mean(module, known)
+            help = self._install_hint(module) or did_you_mean(module, known)
             help = help or f"install it, or put it into one of {folder_list}"
             return UnresolvedReference(f"there is no module `{module}`", help)
         file = _source(module, folders)
@@ -83,7 +88,7 @@ class PythonReferenceChecker:
                     f"which {self._display(file)}:{line} imports"
                 )
                 fix = f"install the package that provides `{top_package}`"
-                return UnresolvedReference(message, _driver_hint(top_package) or fix)
+                return UnresolvedReference(message, self._install_hint(top_package) or fix)
             imported_file = _source(module, folders)
             if (
                 imported_file
@@ -92,6 +97,11 @@ class PythonReferenceChecker:
             ):
                 return found
         return None
+
+    def _install_hint(self, module: str) -> str:
+        if advice := import_advice(module, self._root):
+            return advice
+        return f"`{install_module(module)}`" if module in DRIVER_EXTRAS else ""
 
     def _display(self, path: Path) -> str:
         return (
@@ -148,7 +158,3 @@ def _missing_name(
                 help = "each operation that the plan declares is a method of the class"
                 return UnresolvedReference(f"the class `{name}` has no method `{lacking[0]}`", help)
     return None
-
-
-def _driver_hint(module: str) -> str:
-    return f"`{install_module(module)}`" if module in DRIVER_EXTRAS else ""

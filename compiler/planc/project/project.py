@@ -132,6 +132,10 @@ class Project:
             return plan_files(paths)
         return plan_files([relative_path(self.root / self.config.plans)])
 
+    def sources(self, compiled: Compiled) -> list[Path]:
+        """Return the files of some compiled plans."""
+        return [self.root / plan.source for plan in compiled.plans]
+
     def reports(self, wanted: Path | None) -> Path:
         """Return the absolute path of the report directory."""
         return wanted.absolute() if wanted is not None else self.root / self.config.reports
@@ -167,12 +171,12 @@ class Project:
         return snapshot(str(root), files)
 
 
-def write_modules(result: Result) -> list[Drift]:
+def write_modules(result: Result, *, upgrades: bool = False) -> list[Drift]:
     """Write the modules that have changed. A write error becomes a diagnostic of the result."""
     from planc import pipeline
 
     try:
-        return pipeline.write(result)
+        return pipeline.write(result, upgrades=upgrades)
     except pipeline.OutputError as error:
         result.add(error.diagnostics)
         return []

@@ -24,6 +24,7 @@ from typing import Any
 from planc.errors import UsageError
 from planc.project.project import Project
 from planc.runner.project_files import project_files
+from planc_vocabulary.program_lookup import install_extra
 
 _TIMEOUT = 10
 """Seconds to wait for the scheduler."""
@@ -36,7 +37,7 @@ class DaskCluster:
         try:
             distributed: Any = import_module("distributed")
         except ImportError as error:
-            raise UsageError("`--dask` needs distributed", "pip install 'planc[dask]'") from error
+            raise UsageError("`--dask` needs distributed", install_extra("dask")) from error
         try:
             self._client: Any = distributed.Client(address, timeout=_TIMEOUT, set_as_default=False)
         except (OSError, ValueError) as error:

@@ -13,7 +13,7 @@ from packaging.utils import canonicalize_name
 
 from planc.errors import UsageError
 from planc.runner_image.layer import Layer
-from planc_vocabulary.program_lookup import DRIVER_EXTRAS
+from planc_vocabulary.program_lookup import DRIVER_EXTRAS, install_wheels
 
 _OWN_PACKAGES = ("planc", "planc_grammar", "planc_libraries", "planc_runtime", "planc_vocabulary")
 _CLIENT_EXTRAS = (*DRIVER_EXTRAS.values(), "grpc", "inputs", "redis", "tls", "websocket")
@@ -63,7 +63,7 @@ def _closure(requirements: list[str], absent: set[str] | None) -> dict[str, Dist
         ):
             raise UsageError(
                 f"the package `{text}` is not installed beside planc",
-                f"the image copies installed packages: python -m pip install '{text}'",
+                f"the image copies installed packages: {install_wheels(text)}",
             )
         for extra in ("", *requirement.extras):
             if (name, extra) not in seen:

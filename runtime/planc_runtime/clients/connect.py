@@ -20,6 +20,7 @@ from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
+from planc_vocabulary.program_lookup import install_extra, install_module
 from planc_vocabulary.protocols import GROUP, PROTOCOLS
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
@@ -71,7 +72,7 @@ def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
             extra = PROTOCOLS[over].extra
             raise CannotRun(
                 f"a client over {over} needs the Python package {missing.name!r}",
-                help=f"pip install 'planc[{extra}]'" if extra else f"pip install {missing.name}",
+                help=install_extra(extra) if extra else install_module(missing.name or module),
             ) from missing
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Transport]", point.load())

@@ -8,6 +8,8 @@ from functools import lru_cache
 from pathlib import Path
 from types import FrameType
 
+from planc_vocabulary.program_lookup import import_advice
+
 _RUNTIME_DIR = str(Path(__file__).resolve().parents[1])
 
 
@@ -16,7 +18,17 @@ def describe_exception(error: BaseException) -> str:
     message = error.msg if isinstance(error, SyntaxError) else str(error).strip()
     kind = type(error).__name__
     where = user_code_location(error)
-    return (f"{kind}: {message}" if message else kind) + (f" ({where})" if where else "")
+    text = (f"{kind}: {message}" if message else kind) + (f" ({where})" if where else "")
+    advice = (
+        _advice(error.name, Path.cwd()) if isinstance(error, ImportError) and error.name else ""
+    )
+    return f"{text}; {advice}" if advice else text
+
+
+@lru_cache(maxsize=64)
+def _advice(module: str, root: Path) -> str:
+    """This is cached, because every operation of a client may raise the same error."""
+    return import_advice(module, root)
 
 
 def user_code_location(error: BaseException) -> str | None:

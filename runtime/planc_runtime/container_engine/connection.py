@@ -8,7 +8,6 @@ from planc_runtime.container_engine.address import VARIABLE, Address
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.platform_support import LINUX, MACOS, host_system
 
-_INSTALL_SDK = "install it with: pip install 'planc[docker]'"
 _TIMEOUT = 60
 """Timeout of one request in seconds. An engine that starts many containers at once is slow."""
 CONNECTIONS = 16
@@ -19,7 +18,10 @@ def connect(address: Address) -> Any:
     try:
         import docker
     except ImportError:
-        raise CannotRun("the docker SDK is not installed", help=_INSTALL_SDK) from None
+        from planc_vocabulary.program_lookup import install_extra
+
+        fix = f"install it with: {install_extra('docker')}"
+        raise CannotRun("the docker SDK is not installed", help=fix) from None
     from planc_runtime.container_engine.sdk_client import new_client
 
     try:

@@ -213,6 +213,16 @@ class Lifecycle:
             from planc_runtime.engine.startup.project_remarks import add_remarks
 
             add_remarks(self.recorder.summary, self.topology, self.config, started)
+        summary = self.recorder.summary
+        if summary.verdict in (
+            ScenarioVerdict.ERROR,
+            ScenarioVerdict.FAILED,
+            ScenarioVerdict.INCONCLUSIVE,
+        ):
+            from planc_runtime.engine.startup.environment_advice import environment_advice
+
+            advice = environment_advice(self.topology.nodes(), self.config.root)
+            summary.because = "\n".join([summary.because, *advice])
 
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""

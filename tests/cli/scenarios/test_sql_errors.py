@@ -8,6 +8,8 @@ import pytest
 from tests.cli.conftest import Planc
 from tests.support.running import ran
 
+from planc_vocabulary.program_lookup import install_module
+
 pytestmark = pytest.mark.system
 
 PLAN = """plan "What databases refuse"
@@ -105,7 +107,7 @@ def test_a_missing_driver_is_named_with_its_package(project: Path, planc: Planc)
     done = planc("run", "--on", "local")
     said = " ".join(done.out.split())
     assert "small.plan:32: there is no module 'no_such_driver'" in said, done.out + done.err
-    assert "client 'strange' needs it: pip install no_such_driver" in said
+    assert f"client 'strange' needs it: {install_module('no_such_driver')}" in said
 
 
 SECURED = """plan "A driver that is given certificates"

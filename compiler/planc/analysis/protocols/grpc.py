@@ -126,7 +126,8 @@ def _has_extra(resolver: ExpressionResolver, span: Span) -> bool:
     missing = [each for each in _MODULES if program_lookup.find_module(each) is None]
     if missing:
         message = f"gRPC needs the Python package `{missing[0]}`, which is not installed"
-        resolver.problems.report("missing-extra", span, message, help="pip install 'planc[grpc]'")
+        fix = program_lookup.install_extra("grpc")
+        resolver.problems.report("missing-extra", span, message, help=fix)
     return not missing
 
 

@@ -70,7 +70,7 @@ def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:
     yield from (f"coverage: {note}" for note in total.notes)
 
 
-def status_of(result: RunResult, reports: Path) -> int:
+def status_of(result: RunResult, reports: Path, root: Path | None = None) -> int:
     """Return the exit status of a run without gates. Raises UsageError if it did not complete."""
     if result.completed:
         failing_verdicts = {each.verdict for each in result.outcomes if not each.ok}
@@ -87,8 +87,12 @@ def status_of(result: RunResult, reports: Path) -> int:
     if result.status < 0:
         raise UsageError(f"the run was killed by {signal_name(-result.status)}", help)
     print(log_tail(reports / LOG, LOG_TAIL_LINES), file=sys.stderr)
-    if result.status == BAD_USAGE and not result.ended_abruptly:
+    # pytest exits with 1 if it cannot import a plug-in that `-p` names.
+    is_early = result.status == 1 and not result.started
+    if (result.status == BAD_USAGE or is_early) and not result.ended_abruptly:
+        from planc_vocabulary.installation import pytest_advice
+
         help += "; to ignore the project's `addopts` and conftest.py, "
-        help += "set `pytest: isolated` in planc.yaml"
+        help += f"set `pytest: isolated` in planc.yaml{pytest_advice(root or Path.cwd())}"
     what = "ended abruptly" if result.ended_abruptly else "could not run"
     raise UsageError(f"pytest {what} (exit status {result.status})", help)

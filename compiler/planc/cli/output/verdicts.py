@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 SEEDS = 20
 SKIP_REASONS = 3
+_INSTALL_COMMAND = re.compile(r"`[^`]*\b(?:pip install|uv tool install|pipx inject) [^`]*`")
+"""It must stay on one line to be copied."""
 _WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
 
 
@@ -165,10 +167,15 @@ def _listed_seeds(runs: Sequence[ScenarioResult]) -> str:
     return ", ".join(parts[:SEEDS]) + (" and others" if len(parts) > SEEDS else "")
 
 
+def _without_breaks(found: re.Match[str]) -> str:
+    return found[0].replace(" ", "\N{NO-BREAK SPACE}")
+
+
 def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:
     """Print text wrapped at spaces. A word that is wider than the console is not split."""
     for line in sanitize(text).splitlines() or [""]:
         protected = _WITH_UNIT.sub("\\1\N{NO-BREAK SPACE}", line)
+        protected = _INSTALL_COMMAND.sub(_without_breaks, protected)
         shown = textwrap.fill(
             protected, console.width, subsequent_indent=" " * indent, break_long_words=False,
             break_on_hyphens=False, drop_whitespace=True, replace_whitespace=False,

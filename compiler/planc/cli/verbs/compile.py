@@ -69,7 +69,7 @@ def _compare(result: Result, output_format: str) -> int:
 
 
 def _write(result: Result, output_format: str) -> int:
-    drifts = write_modules(result)
+    drifts = write_modules(result, upgrades=True)
     show_diagnostics(result, output_format, "compile")
     if result.has_errors:
         return FINDINGS
@@ -78,5 +78,6 @@ def _write(result: Result, output_format: str) -> int:
     for each in drifts:
         print(f"{'removed' if each.kind == 'orphaned' else 'wrote'} {each.path}")
     modules = sum(plan.text is not None for plan in result.plans)
-    print(f"{modules} module{'' if modules == 1 else 's'}, {len(drifts)} changed")
+    changed = sum(bool(each.plan) for each in drifts)
+    print(f"{modules} module{'' if modules == 1 else 's'}, {changed} changed")
     return CLEAN

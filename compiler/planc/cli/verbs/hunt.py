@@ -45,7 +45,7 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return CANNOT_RUN
     options.on = options.on or default_backends(compiled, backend)[0]
-    place = engine_options.place_of(options, [options.on])
+    place = engine_options.place_of(options, [options.on], project.sources(compiled))
     corpus = Corpus(options.corpus) if options.corpus else None
     seed, recorded = options.seed, [each for each in arguments if each]
     if seed is None:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from planc.cli.arguments import Parser
 from planc.cli.crash_report import version
 from planc.errors import UsageError
+from planc_vocabulary.program_lookup import install_extra
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -25,6 +26,6 @@ def main(arguments: Sequence[str]) -> int:
         if error.name not in ("pygls", "lsprotocol"):
             raise
         raise UsageError(
-            "the language server needs pygls", "install it: pip install 'planc[lsp]'"
+            "the language server needs pygls", f"install it: {install_extra('lsp')}"
         ) from error
     return serve(version())

@@ -58,7 +58,8 @@ def main(arguments: Sequence[str]) -> int:
     backends = options.on or default_backends(compiled, backends[0])
     folder = project.reports(options.reports) / "mutate"
     pod = kubernetes_options.runner_pod_for(options, target, project, compiled)
-    container = engine_options.place_of(options, backends).sessions(project.root, project.config)
+    place = engine_options.place_of(options, backends, project.sources(compiled))
+    container = place.sessions(project.root, project.config)
     with lock_exclusively(folder), pod, container:
         if options.controls:
             return _controls(project, compiled, backends, options, folder / batch_runner.FOLDER)

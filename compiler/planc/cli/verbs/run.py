@@ -122,7 +122,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
     gates, catalogue = _gates(options, project), read_catalogue(project)
-    place = _place(options, selection)
+    place = _place(options, project, selection)
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
@@ -367,7 +367,7 @@ class _Run:
         """Print the result and return its status without gates. Raises UsageError."""
         show_run(result, self.request(), self.selection.compiled, self.reports)
         sys.stdout.flush()
-        return status_of(result, self.reports.folder)
+        return status_of(result, self.reports.folder, self.project.root)
 
     def _execute(self, request: RunRequest) -> RunResult:
         if self.options.dask:
@@ -455,7 +455,7 @@ def _watch(
             return True
         with (
             lock_or_side_dir(project.reports(options.reports)) as directory,
-            _place(options, selection).sessions(project.root, project.config),
+            _place(options, project, selection).sessions(project.root, project.config),
         ):
             run = _Run(
                 options, extra, project, compiled, replace(selection, unaffected=()), directory
@@ -478,10 +478,13 @@ def _watch(
         Watch(project, paths, options.output_format).run(run_edited)
 
 
-def _place(options: argparse.Namespace, selection: Selection) -> engine_options.Place:
+def _place(
+    options: argparse.Namespace, project: Project, selection: Selection
+) -> engine_options.Place:
     """One session runs all scenarios, so it moves to the engine if any of them needs that."""
     others = [] if options.backend_chosen else default_backends(selection.compiled, options.on)
-    return engine_options.place_of(options, list(dict.fromkeys([options.on, *others])))
+    backends = list(dict.fromkeys([options.on, *others]))
+    return engine_options.place_of(options, backends, project.sources(selection.compiled))
 
 
 def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:

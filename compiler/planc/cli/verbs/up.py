@@ -24,7 +24,7 @@ def main(arguments: Sequence[str]) -> int:
         print(error)
         return FINDINGS
     project, backend = session.project, session.backend(options.on)
-    place = engine_options.place_of(options, [backend])
+    place = engine_options.place_of(options, [backend], [options.plan])
     # The name is hidden, because any other could be that of a plan's own reports.
     with lock_or_side_dir(project.reports(options.reports) / ".up") as directory:
         request = RunRequest(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from contextlib import closing
 
 from planc.errors import UsageError
@@ -13,10 +13,17 @@ from planc_runtime.errors import CannotRun
 from planc_vocabulary.platform_support import runs_natively, unsupported_reason
 
 
-def engine_for(backends: Collection[str], opt_in: str, *, is_allowed: bool) -> Description | None:
+def engine_for(
+    backends: Collection[str],
+    opt_in: str,
+    *,
+    is_allowed: bool,
+    on_missing: Callable[[], object] = lambda: None,
+) -> Description | None:
     """Return the engine in which these backends must run, or None if they run on this host.
 
     Raises UsageError if they can run in neither. `opt_in` is the option for a remote engine.
+    `on_missing` is called if they stay on this host because no engine responds.
     """
     foreign = [each for each in backends if not runs_natively(each)]
     try:
@@ -32,6 +39,7 @@ def engine_for(backends: Collection[str], opt_in: str, *, is_allowed: bool) -> D
     except CannotRun as error:
         # The first backend is the command's. Scenarios for another one are skipped with a reason.
         if runs_natively(first := next(iter(backends))):
+            on_missing()
             return None
         raise UsageError(
             f"{unsupported_reason(first)}; planc can run it in a container, but {error.message}",

@@ -20,6 +20,7 @@ from planc.scaffold.stores.store import RefusedLogin, Store, Unreadable
 from planc.scaffold.stores.tables import Row, Table
 from planc_runtime.clients.credentials import logins_of
 from planc_vocabulary.compose.stack import Stack
+from planc_vocabulary.program_lookup import install_extra
 
 __all__ = ["Snapshot", "SystemStores"]
 
@@ -136,7 +137,7 @@ class SystemStores:
         try:
             module = import_module(f"{__package__}.{product.module}")
         except ImportError:
-            fix = f"run `pip install 'planc[{product.extra}]'`"
+            fix = f"run `{install_extra(product.extra)}`"
             self._notes[subject] = f"{subject} was not read (its driver is missing): {fix}"
             return False
         errors: list[Unreadable] = []

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import sys
 from pathlib import Path
 
 from planc_vocabulary import program_lookup
@@ -53,11 +52,11 @@ def _executable_copy(program: Path, folder: str) -> Path:
     return copy
 
 
-def hint(name: str, wheel: str | None, package: str | None) -> str:
+def hint(name: str, wheel: str | None, package: str | None, into: Path | None = None) -> str:
     """Return one sentence with the commands that install a missing program."""
     install_commands = []
     if wheel:
-        install_commands.append(f"`{Path(sys.executable).name} -m pip install {wheel}`")
+        install_commands.append(f"`{program_lookup.install_wheels(wheel, into=into)}`")
     if package:
         install_commands.append(f"`{program_lookup.install_package(package)}`")
     return (

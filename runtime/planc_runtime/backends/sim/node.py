@@ -7,6 +7,7 @@ from __future__ import annotations
 import asyncio
 import signal
 import traceback
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support.launch.config_files import write_files
@@ -18,6 +19,7 @@ from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 from planc_vocabulary.platform_support import ON_LOCAL
+from planc_vocabulary.program_lookup import import_advice
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.cluster_environment import SimWorld
@@ -108,9 +110,10 @@ class SimNode:
                 incarnation.exit(1)
                 return None
             incarnation.exit(1)
+            folders = ", ".join(map(str, incarnation.private_state.folders))
             raise CannotRun(
                 f"node {self._placement.name!r}: there is no module {missing.name!r}",
-                help=f"the search path is {', '.join(map(str, incarnation.private_state.folders))}",
+                help=import_advice(missing.name, Path.cwd()) or f"the search path is {folders}",
             ) from None
         except AttributeError as error:
             if error.__traceback__ is None or error.__traceback__.tb_next is None:

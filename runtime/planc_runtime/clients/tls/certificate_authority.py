@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import NotInstalled
+from planc_vocabulary.program_lookup import install_extra
 
 if TYPE_CHECKING:
     from cryptography import x509
@@ -32,7 +33,7 @@ class CertificateAuthority:
         except ModuleNotFoundError:
             raise NotInstalled(
                 "certificates need the Python package 'cryptography'",
-                help="pip install 'planc[tls]'",
+                help=install_extra("tls"),
             ) from None
         self._fixed_length = fixed_length
         self._numbers = itertools.count(1)

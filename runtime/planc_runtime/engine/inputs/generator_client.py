@@ -19,6 +19,7 @@ from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import GeneratorSpec
+from planc_vocabulary.program_lookup import install_extra
 
 
 def generator_request(
@@ -97,6 +98,6 @@ class GeneratorClient:
         if "No module named 'hypothesis'" in message:
             raise NotInstalled(
                 "generated values need the Python package 'hypothesis'",
-                help="pip install 'planc[inputs]'",
+                help=install_extra("inputs"),
             )
         return message.rpartition("\n")[2] or "the generator process has exited"

@@ -41,7 +41,7 @@ from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.library_loader import folders_of
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Scope
-from planc_vocabulary.program_lookup import install_module
+from planc_vocabulary.program_lookup import import_advice, install_module
 
 if TYPE_CHECKING:
     from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
@@ -107,7 +107,8 @@ class UserCode:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
                     missing.location = client.location
-                    missing.help = f"client {client.name!r} needs it: {install_module(driver)}"
+                    fix = import_advice(driver, self._config.root) or install_module(driver)
+                    missing.help = f"client {client.name!r} needs it: {fix}"
                 raise
         for reference in requirements.functions:
             await self._find(reference, self.folders(), TESTER)

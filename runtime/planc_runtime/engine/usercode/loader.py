@@ -14,7 +14,7 @@ from weakref import WeakValueDictionary
 
 from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
-from planc_vocabulary.program_lookup import install_module
+from planc_vocabulary.program_lookup import import_advice, install_module
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
 """Cache of modules by name and search path. A status function is called twenty times a second."""
@@ -91,13 +91,15 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
     try:
         return importlib.import_module(name)
     except ModuleNotFoundError as missing:
+        advice = import_advice(missing.name, Path.cwd()) if missing.name else ""
         if missing.name is not None and f"{name}.".startswith(f"{missing.name}."):
             where = ", ".join(paths)
             raise CannotRun(
-                f"there is no module {name!r}", help=f"the search path was {where}"
+                f"there is no module {name!r}", help=advice or f"the search path was {where}"
             ) from None
         fix = f"is it installed? `{install_module(missing.name)}`" if missing.name else ""
-        raise CannotRun(_import_failure(name, missing), help=fix) from missing
+        # The message has the advice already.
+        raise CannotRun(_import_failure(name, missing), help="" if advice else fix) from missing
     except (Exception, SystemExit) as error:
         raise CannotRun(_import_failure(name, error)) from error
     finally:

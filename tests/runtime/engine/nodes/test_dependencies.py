@@ -12,6 +12,7 @@ import planc_runtime.api as planc
 from planc_runtime.backend_support.launch import binary_lookup
 from planc_runtime.engine.nodes.program_lookup import check_needs, program_of
 from planc_runtime.errors import NotInstalled
+from planc_vocabulary.program_lookup import install_wheels
 
 SYSTEMS = "plans/record/systems"
 
@@ -97,7 +98,7 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
     assert caught.value.message == (
         "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', "
         "which are not installed: "
-        "`pip install no-such-web no_such_mail`"
+        f"`{install_wheels('no-such-web', 'no_such_mail')}`"
     )
 
 

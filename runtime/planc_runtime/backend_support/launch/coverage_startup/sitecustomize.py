@@ -98,7 +98,9 @@ class _Measurement:
         partial.unlink(missing_ok=True)
         data = self._new_data(basename=str(partial))
         data.update(self._measured.get_data())
-        data.close(force=True)
+        # The project's own coverage.py may be older than 7.10, and then closes after each write.
+        if hasattr(data, "close"):
+            data.close(force=True)
         partial.replace(target)
         self._took = time.monotonic() - start_time
 

@@ -1,0 +1,38 @@
+"""The changes to the generated folder that keep a project's pytest working without planc.
+
+A conftest.py does that. If the project has its own one there, each module skips itself instead.
+Neither is a drift: modules that were committed without them are still up to date.
+"""
+
+from __future__ import annotations
+
+import os
+from importlib import resources
+from typing import TYPE_CHECKING
+
+from planc.pipeline.generated_module_writer import Drift, read_text
+from planc_vocabulary.module_header import with_skip
+
+if TYPE_CHECKING:
+    from planc.pipeline.result import Result
+
+
+def with_guard(result: Result, drifts: list[Drift]) -> list[Drift]:
+    """Return the drifts of the modules together with the changes that guard them."""
+    modules = [each for each in result.modules if each.text is not None]
+    if not modules:
+        return drifts
+    new = resources.files("planc.emit").joinpath("templates/without_planc.py").read_text("utf-8")
+    path = f"{result.config.generated}/conftest.py"
+    if not os.path.lexists(os.path.join(result.root, path)):
+        return [*drifts, Drift("missing", path, "", "", new)]
+    old = read_text(os.path.join(result.root, path)) or ""
+    if old.partition("\n")[0] == new.partition("\n")[0]:
+        return drifts if old == new else [*drifts, Drift("stale", path, "", old, new)]
+    changes = {each.path: each for each in drifts}
+    for module in modules:
+        on_disk = read_text(os.path.join(result.root, module.output))
+        if on_disk != (text := with_skip(module.text or "")):
+            kind = "missing" if on_disk is None else "stale"
+            changes[module.output] = Drift(kind, module.output, module.path, on_disk or "", text)
+    return list(changes.values())
