@@ -31,8 +31,9 @@ def install_command(requirements: Sequence[str], into: Path | None = None) -> st
     """Return the command for planc's environment, or for the environment `into`."""
     own = Path(sys.prefix)
     if into is None and (own / "pipx_metadata.json").is_file():
-        # pipx would take the extras of planc for a second application.
-        return shlex.join(["pipx", "inject", own.name, *_without_extras(requirements)])
+        # pipx would take the extras of planc for a second application. Without --force, it
+        # refuses all packages if one is there already.
+        return shlex.join(["pipx", "inject", own.name, *_without_extras(requirements), "--force"])
     if into is None and (command := _uv_tool_command(requirements)):
         return command
     environment = into or own

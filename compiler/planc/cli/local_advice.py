@@ -8,9 +8,9 @@ from pathlib import Path
 from planc.errors import UsageError
 from planc.pipeline.project_diagnostics import runs_on
 from planc.project.project import Project
-from planc_vocabulary.platform_support import runs_natively
+from planc_vocabulary.platform_support import runs_natively, with_backend
 
-_ADVICE = "use `--on local`, which runs these plans on this host without a container engine"
+_ADVICE = f"use {with_backend('local')}, which runs these plans without a container engine"
 
 
 def local_advice(plans: Sequence[str | Path]) -> str:
