@@ -83,6 +83,7 @@ def test_a_build_may_create_it(project: Path) -> None:
     plan = """
     plan "Fresh clone"
     service web {
+      sandbox
       build command "ln -s prepared .venv"
       command "serve --bind {node.ip} {port.http}"
       ports   http 8000

@@ -31,7 +31,7 @@ def pytest_load_initial_conftests(
     yield
     typed = list(map(str, early_config.invocation_params.args))
     # Such options are for plug-ins of the project's environment. Their values would be taken for
-    # paths, and cannot be told from those, so all are dropped.
+    # paths, and look the same, so all are dropped.
     if args != typed and parser.parse_known_and_unknown_args(args)[1]:
         args[:] = typed
 

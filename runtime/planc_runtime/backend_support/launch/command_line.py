@@ -75,7 +75,7 @@ def _search_variables(launch: Launch) -> dict[str, str]:
     """Put a node's declared programs, and then the project's, before those of this host."""
     if "PATH" in launch.env:
         return {}
-    # planc's own Python lies beside the programs of its wheels, and must not hide the project's.
+    # planc's own Python is in the folder of its wheels' programs, and must not hide the project's.
     own = [each for each in launch.programs if each == Path(sysconfig.get_path("scripts"))]
     others = [each for each in launch.programs if each not in own]
     path = os.pathsep.join([*map(str, own), os.environ.get("PATH", os.defpath)])
