@@ -61,6 +61,7 @@ def planc(project, *words):
 def test_a_start_command_gets_a_verdict_and_spares_the_developers_data(tmp_path):
     project, data = tmp_path / "project", tmp_path / "mine.db"
     project.mkdir()
+    (tmp_path / ".git").mkdir()  # The service is in a subfolder of its repository.
     if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
         pytest.skip(reason)
     (project / "notes.py").write_text(SERVER)

@@ -99,6 +99,7 @@ def test_without_an_engine_a_declared_command_replaces_the_plan_from_the_files(c
     Path("compose.yaml").write_text(STACK)
     Path("backend").mkdir()
     Path("backend/Procfile").write_text(PROCFILE)
+    Path("backend/app.py").write_text("app = Flask(__name__)")
 
     assert main(["init"]) == 0
     assert proposed(capsys.readouterr().out)[:3] == ["init", "backend", "--command"]

@@ -305,6 +305,9 @@ def project_root(module: Path, plan: str) -> Path:
     for folder in ancestors:
         if any(os.path.isfile(os.path.join(folder, name)) for name in (plan, *_CONFIGS)):
             return folder
+        if folder.name == ".planc":
+            # `planc init` runs modules before it has written a plan or a planc.yaml.
+            return folder.parent
     cwd = Path.cwd()
     for folder in (cwd, *cwd.parents):
         if (folder / plan).is_file():
