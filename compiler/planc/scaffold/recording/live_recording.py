@@ -139,9 +139,11 @@ class _Recorder:
         if not self._kept and name:
             problem = f"{name} {f'{ending}, and ' * bool(self._status)}sent no request to replay"
             raise UsageError("; ".join([problem, *notes]), USE_THE_URL)
+        kept = [self._kept[number] for number in sorted(self._kept)]
         if self._status:
             notes.append(f"{name} {ending}, so {_SOURCE} may lack some of its requests")
-        kept = [self._kept[number] for number in sorted(self._kept)]
+            # Replaying takes a while, and may be pointless now.
+            self._show(f"warning: {name} {ending} after {_described(kept[-1][1])}")
         doors: dict[Entrance, Door] = {}
         for entrance, seen in kept:
             doors.setdefault(entrance, entrance.door(seen.origin.host))
@@ -224,9 +226,12 @@ class _Recorder:
         elif self._filter.keeps(seen):
             self._kept[number] = entrance, seen
             if seen.is_write and self._command is None:
-                path = _TOKEN.sub("...", seen.request.target.partition("?")[0])
-                outcome = seen.answer.status or "no response"
-                self._show(f"  recorded {seen.request.method} {path} ({outcome})")
+                self._show(f"  recorded {_described(seen)}")
+
+
+def _described(seen: Captured) -> str:
+    path = _TOKEN.sub("...", seen.request.target.partition("?")[0])
+    return f"{seen.request.method} {path} ({seen.answer.status or 'no response'})"
 
 
 def _first_node(cluster: HeldCluster, service: str) -> HeldNode | None:
