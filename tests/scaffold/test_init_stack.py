@@ -268,8 +268,6 @@ def test_the_pytest_setup_of_the_project_is_ignored(capfd: pytest.CaptureFixture
     Path("conftest.py").write_text("import a_package_of_the_application\n")
     Path("pyproject.toml").write_text('[tool.pytest.ini_options]\naddopts = "--no-such-option"\n')
     assert main(["init"]) == 0
-    with Path("planc.yaml").open("a") as config:
-        config.write("pytest: isolated\n")
     assert main(["run", "-k", "latest"]) == 0, capfd.readouterr()
 
 
