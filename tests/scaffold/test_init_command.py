@@ -23,6 +23,9 @@ database.execute("create table if not exists notes (id integer primary key, text
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
+        if self.path == "/notes":
+            rows = database.execute("select id, text from notes")
+            return self.reply(200, [{"id": id, "text": text} for id, text in rows])
         number = self.path.removeprefix("/notes/")
         row = database.execute("select text from notes where id = ?", [number]).fetchone()
         self.reply(200 if row or self.path == "/health" else 404, {"text": row and row[0]})

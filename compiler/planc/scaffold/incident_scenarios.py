@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from planc.scaffold.api_discovery import is_database
 from planc.scaffold.printing.draft import ListedWrite
-from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.scaffold.stack_facts import StackFacts, has_containers, long_running
 from planc.scaffold.stack_names import StackNames
 from planc.vocabulary import incident_library as library
 from planc.vocabulary.faults import FAULTS
@@ -81,7 +81,7 @@ class IncidentScenarios:
         # A long outage and a new container both include a graceful restart.
         others = [each for each in self._targets if each not in self._callers]
         replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]
-        self._replaced = replaced if facts.is_observed and facts.has_containers else []
+        self._replaced = replaced if facts.is_observed and has_containers(stack) else []
         self._restarted = (
             [] if self._replaced and not self._lacks(library.NEW_CONTAINER) else others
         )

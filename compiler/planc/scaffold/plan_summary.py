@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from planc.scaffold.plan_syntax import printable
 from planc.scaffold.printing.draft import Moment
+from planc.scaffold.stack_facts import has_containers
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.survey.entries import NEEDS_LOGIN, Entry
 from planc_vocabulary.compose.stack import plan_name
@@ -144,5 +145,5 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     if unchecked := [
         e for e in plan.services if "healthcheck" not in settings[e] and e not in facts.reached
     ]:
-        probe = "a `healthcheck`" if facts.has_containers else "a `ready` line"
+        probe = "a `healthcheck`" if has_containers(plan.stack) else "a `ready` line"
         yield f"without {probe}, a broken service may seem ready: {_services(unchecked)}"

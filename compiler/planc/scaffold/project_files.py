@@ -20,7 +20,7 @@ from planc.scaffold.file_facts import declared_links, file_facts
 from planc.scaffold.plan_trial import tried_plan
 from planc.scaffold.recording.exchanges import Recording
 from planc.scaffold.recording.sources import Recorder
-from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.scaffold.stack_facts import StackFacts, has_containers, long_running
 from planc.scaffold.stack_observer import StackObserver
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.stack_session import NotObserved, StackSessions
@@ -137,7 +137,7 @@ def _without_tools(
                 for name, status in error.exits.items()
                 if name not in needed and (status == 0 or is_tool(stack.services[name]))
             }
-            if not (exits and stack.files) or all(
+            if not (exits and has_containers(stack)) or all(
                 e in exits or is_database(stack.services[e]) for e in services
             ):
                 raise

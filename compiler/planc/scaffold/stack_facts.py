@@ -29,7 +29,6 @@ class StackFacts:
     """Services have their names in the Compose file, or those of their clusters."""
 
     is_observed: bool = False
-    has_containers: bool = True
     lessons: list[Lesson] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     """The ports at which requests were guessed, for lack of a recording."""
@@ -80,3 +79,8 @@ def long_running(stack: Stack, jobs: Collection[str] = ()) -> list[str]:
         for name, each in stack.services.items()
         if each.replicas and not stack.is_job(name) and name not in jobs
     ]
+
+
+def has_containers(stack: Stack) -> bool:
+    """Return whether Compose files describe a stack, and not a library of start commands."""
+    return bool(stack.files)

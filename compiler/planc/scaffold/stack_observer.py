@@ -78,7 +78,6 @@ class StackObserver:
         self.sessions.forget()
         facts.doubts += (each for name in facts.jobs for each in doubts_about(stack.services[name]))
         facts.jobs, facts.missing = [*self.jobs, *facts.jobs], dict(missing)
-        facts.has_containers = self.sessions.backend == "docker"
         return facts
 
     def _step(self, function: Callable[..., object], file: PurePath) -> str:

@@ -17,7 +17,7 @@ from typing import Any
 
 from planc.scaffold.learning.learner import Learner, sessions_of
 from planc.scaffold.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
-from planc.scaffold.stack_facts import StackFacts
+from planc.scaffold.stack_facts import StackFacts, has_containers
 from planc.scaffold.stores.system_stores import SystemStores
 from planc.scaffold.survey.entries import Entry
 from planc.scaffold.survey.http_sender import TIMEOUT, HttpSender
@@ -84,7 +84,12 @@ class _Learning:
 
         def reached() -> frozenset[str]:
             self._networks.sample()
-            return frozenset(e for e, n in self._networks.received().items() if n > before[e])
+            found = frozenset(e for e, n in self._networks.received().items() if n > before[e])
+            if has_containers(self._order.stack):
+                return found
+            # planc polls the status of a bundled database, even if the service never connects.
+            linked = {name for link in self._networks.links for name in link}
+            return found & (linked | self._order.published)
 
         return reached
 

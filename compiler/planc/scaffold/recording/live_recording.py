@@ -36,6 +36,7 @@ from planc.scaffold.recording.traffic_filter import (
     TrafficFilter,
     exchange_of,
 )
+from planc.scaffold.stack_facts import has_containers
 from planc.scaffold.stack_session import NotObserved, StackSessions, exits_of
 from planc_runtime.remote.tunnel import HeldNode
 from planc_runtime.results.summary import ScenarioSummary
@@ -77,7 +78,7 @@ def _keep_up(sessions: StackSessions, declarations: str, stack: Stack, recorder:
         path = f"{config.plans}/recording.plan"
         snapshot = PlanSnapshot(root, path, {**sessions.unsaved, path: f"{text}\n"})
         # The databases of a library come with clusters that the service does not use.
-        clusters = [] if stack.files else list(stack.services)
+        clusters = [] if has_containers(stack) else list(stack.services)
         # A service that seeds the database exits, and need not be declared as a job.
         plan = snapshot.starting(clusters, settings="mortal\n").plan
     except CompileError as error:

@@ -20,6 +20,7 @@ OPENS_WITHIN = 120
 FIRST_RANDOM_PORT = 32768
 _SETTLES_WITHIN = 5.0
 """The seconds for which a port that gives no success may be followed by a better one."""
+_DAEMON_OPENS_WITHIN = 2.0
 _DEBUGGER_PORTS = (5005, 5678, 9229)
 _POLL_SECONDS = 0.25
 _MAX_PORTS = 3
@@ -65,6 +66,9 @@ def observe(order_file: str, *groups: Any) -> bool:
             if any(each.path or each.number < FIRST_RANDOM_PORT for each in answers.values()):
                 seconds = _SETTLES_WITHIN * (1 if doors <= settled else 4)
                 deadline = min(deadline, time.monotonic() + seconds)
+            if not doors and len(networks.ages()) < len(services):
+                # The scenario reports the exit, unless the command has left a daemon behind.
+                deadline = min(deadline, time.monotonic() + _DAEMON_OPENS_WITHIN)
             time.sleep(_POLL_SECONDS)
     ports = {
         name: _ranked([each for door, each in answers.items() if door.service == name])

@@ -128,7 +128,9 @@ class ServiceProject:
         if not isinstance(ports, dict) or not result.has_passed:
             raise NotObserved(result.reason)
         if not any(ports.values()):
-            raise NotObserved(f"no port answered within {OPENS_WITHIN} s; {logs}")
+            raise NotObserved(
+                f"no port answered while the command ran, for at most {OPENS_WITHIN} s; {logs}"
+            )
         if (first := _first(ports)).status >= 500:
             raise NotObserved(f"port {first.number} answers every path with {first.status}; {logs}")
         return ports
