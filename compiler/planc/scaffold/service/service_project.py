@@ -23,6 +23,7 @@ from planc.scaffold.service.wiring import wire
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
 from planc.scaffold.stack_session import NotObserved, StackSessions
+from planc_runtime.results.summary import ExitSummary
 
 BACKEND = "local"
 _LIBRARY, _PLAN = "start.plan", "service.plan"
@@ -125,6 +126,8 @@ class ServiceProject:
         unsaved = {self._library: library.text()}
         result = replace(sessions, unsaved=unsaved).run(plan, library.names)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
+        if not result.has_passed and result.summary and result.summary.exits:
+            raise NotObserved(_described(result.summary.exits[0], logs))
         if not isinstance(ports, dict) or not result.has_passed:
             raise NotObserved(result.reason)
         if not any(ports.values()):
@@ -161,3 +164,8 @@ def _built(library: StartLibrary) -> StartLibrary:
 
 def _first(ports: Mapping[str, Sequence[OpenPort]]) -> OpenPort:
     return next(each for some in ports.values() for each in some)
+
+
+def _described(ended: ExitSummary, logs: str) -> str:
+    head = f"{ended.node} exited with status {ended.status}; {logs}"
+    return "\n".join([head, *map(printable, ended.last_lines)])
