@@ -30,7 +30,6 @@ from planc.scaffold.stack_session import NotObserved, StackSessions, naming_driv
 
 def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Namespace) -> int:
     """`again` is the command that generates the plan from the running stack."""
-
     root = Path(os.path.abspath(folder))
     project = stack_project(root, *compose_files)
     place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
