@@ -16,8 +16,8 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc_runtime.engine.startup.sandbox_build_variables import NO_HOST
 from planc_runtime.linux.detection import network_mode
+from planc_vocabulary.database_variables import NO_HOST
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 

@@ -189,3 +189,11 @@ def test_source_code_shows_a_service_without_a_command(repository):
 def test_broken_files_declare_nothing(repository, content):
     names = "Procfile package.json compose.yaml Dockerfile manage.py go.mod Cargo.toml pom.xml/x"
     assert declared(repository(dict.fromkeys(names.split(), content))) is None
+
+
+def test_a_build_that_migrates_is_a_setup(tmp_path):
+    scripts = '{"start": "node a.js", "prebuild": "prisma migrate deploy", "build": "tsc"}'
+    (tmp_path / "package.json").write_text(f'{{"scripts": {scripts}}}')
+
+    found = declared(tmp_path)
+    assert (found.builds, found.setups) == ([], ["npm run build"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from planc.project.host_capabilities import HostCapabilities
+from planc_vocabulary.database_variables import NO_HOST
 
 pytestmark = [pytest.mark.system, pytest.mark.realtime]
 
@@ -49,6 +51,11 @@ HTTPServer(("127.0.0.1", 4711), Handler).serve_forever()
 FORGETS = 'database.execute("delete from notes"); database.commit()\n\nclass Handler'
 
 
+def require_sandbox(project):
+    if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
+        pytest.skip(reason)
+
+
 def planc(project, *words):
     done = subprocess.run(
         [str(Path(sys.executable).with_name("planc")), *words],
@@ -65,8 +72,7 @@ def test_a_start_command_gets_a_verdict_and_spares_the_developers_data(tmp_path)
     project, data = tmp_path / "project", tmp_path / "mine.db"
     project.mkdir()
     (tmp_path / ".git").mkdir()  # The service is in a subfolder of its repository.
-    if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
-        pytest.skip(reason)
+    require_sandbox(project)
     (project / "notes.py").write_text(SERVER)
     (project / ".env").write_text(f"NOTES_FILE={data}\n")
     with closing(sqlite3.connect(data)) as database:
@@ -92,3 +98,18 @@ def test_a_start_command_gets_a_verdict_and_spares_the_developers_data(tmp_path)
     library.write_text(edited := f"{library.read_text()}# Mine.\n")
     status, output = planc(project, "init", "--command", "python3 other.py")
     assert (status, library.read_text()) == (2, edited), output
+
+
+def test_a_recorded_command_cannot_reach_the_developers_servers(tmp_path):
+    require_sandbox(tmp_path)
+    (tmp_path / ".env").write_text("NOTES_FILE=notes\nDATABASE_URL=postgres://localhost/mine\n")
+    record = "sh -c 'echo $DATABASE_URL'"
+    with socket.create_server(("127.0.0.1", 0)) as own:
+        (tmp_path / "notes.py").write_text(SERVER.replace("4711", str(own.getsockname()[1])))
+        status, output = planc(
+            tmp_path, "init", "--command", "python3 notes.py", "--record", record
+        )
+    assert (status, "could write to your own server" in output) == (2, True), output
+
+    status, output = planc(tmp_path, "init", "--command", "python3 notes.py", "--record", record)
+    assert (status, f"postgres://{NO_HOST}/" in output) == (2, True), output

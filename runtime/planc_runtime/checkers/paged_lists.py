@@ -143,7 +143,9 @@ class _Listing:
             return is_usual_size(size) and count >= _FEW
         # A fault that follows the last write often takes a tail of any length.
         is_tail = any(all(e.invoked < t for e in self.missing) for t in self._fault_times)
-        return is_usual_size(size) or count >= max(_FEW + 2, size if is_tail else size // 2)
+        if is_usual_size(size) and (count >= _FEW or not is_tail):
+            return True
+        return count >= max(_FEW + 2, size if is_tail else size // 2)
 
     # --- signs of a loss ---
 

@@ -97,3 +97,10 @@ def test_a_query_of_the_plan_needs_a_visible_plateau() -> None:
 
     assert find_page(writes_of(60), reads[1:], [], is_api=False) is None
     assert find_page(writes_of(60), reads, [], is_api=False) is not None
+
+
+def test_a_short_tail_before_a_fault_is_lost_whatever_length_remains() -> None:
+    reads = [read_of(list(range(10)), "oldest", 99, 20)]
+
+    assert not is_excused(11, reads, [10.5])
+    assert is_excused(11, reads, [])

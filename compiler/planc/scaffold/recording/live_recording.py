@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, nullcontext
 from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from planc.errors import UsageError
 from planc.live.held_cluster import POLL, HeldCluster
@@ -42,6 +43,7 @@ from planc_runtime.remote.tunnel import HeldNode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.address_variables import NodeAddress, address_variables
 from planc_vocabulary.compose.stack import Stack, plan_name
+from planc_vocabulary.database_variables import harmless_variables
 
 _FIRST_ANSWER, _OTHER_ANSWERS = 60.0, 5.0
 """Seconds to wait until one port answers, and then for the others, which may not speak HTTP."""
@@ -61,13 +63,27 @@ def record(
     `declarations` is plan text with the `use` of the stack. The caller provides the context of
     `Place.sessions`. Raises UsageError, NotObserved and KeyboardInterrupt.
     """
-    source = None if command is None else RecordedCommand(sessions.root, command)
     with ExitStack() as closer:
-        recorder = _Recorder([reserve(each, closer) for each in entrances(stack)], source, show)
+        ports, variables = [reserve(each, closer) for each in entrances(stack)], {}
+        if command is not None and not has_containers(stack):
+            _require_free(ports)
+            # API tests may empty the database that `.env` names.
+            scratch = Path(closer.enter_context(TemporaryDirectory()))
+            variables = harmless_variables(sessions.root, scratch)
+        source = None if command is None else RecordedCommand(sessions.root, command, variables)
+        recorder = _Recorder(ports, source, show)
         for warning in recorder.warnings:
             show(f"warning: {warning}")
         _keep_up(sessions, declarations, stack, recorder)
     return recorder.recording()
+
+
+def _require_free(ports: Sequence[ProxyPort]) -> None:
+    if taken := next((each.taken for each in ports if each.taken), None):
+        raise UsageError(
+            f"port {taken} is taken, so the recorded command could write to your own server",
+            f"stop the program at localhost:{taken}, and run this again",
+        )
 
 
 def _keep_up(sessions: StackSessions, declarations: str, stack: Stack, recorder: _Recorder) -> None:

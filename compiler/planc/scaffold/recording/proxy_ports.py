@@ -19,6 +19,8 @@ class ProxyPort:
     number: int
     warning: str = ""
     """Why it is not the published port, and what follows from that."""
+    taken: int | None = None
+    """The published port, if another program listens there."""
 
     @property
     def url(self) -> str:
@@ -27,12 +29,13 @@ class ProxyPort:
 
 def reserve(entrance: Entrance, closer: ExitStack) -> ProxyPort:
     """Listen at the published port if that is free, because applications often know their URL."""
-    sockets, warning = list[socket.socket](), ""
+    sockets, warning, taken = list[socket.socket](), "", None
     for number in entrance.published:
         try:
             sockets += _listeners(number, closer)
         except OSError as error:
             is_taken = error.errno == errno.EADDRINUSE
+            taken = number if is_taken else taken
             state = "is taken, perhaps by your own stack" if is_taken else "needs privileges"
             warning = f"port {number} {state}, so requests to localhost:{number} are not recorded"
     while not sockets:
@@ -41,7 +44,7 @@ def reserve(entrance: Entrance, closer: ExitStack) -> ProxyPort:
         except OSError as error:
             if error.errno != errno.EADDRINUSE:
                 raise
-    return ProxyPort(entrance, sockets, sockets[0].getsockname()[1], warning)
+    return ProxyPort(entrance, sockets, sockets[0].getsockname()[1], warning, taken)
 
 
 def _listeners(number: int, closer: ExitStack) -> list[socket.socket]:

@@ -28,9 +28,9 @@ USE_THE_URL = (
 class RecordedCommand:
     """Raises UsageError for a command that cannot start."""
 
-    def __init__(self, root: Path, text: str) -> None:
+    def __init__(self, root: Path, text: str, variables: Mapping[str, str] | None = None) -> None:
         self._root = root
-        self._env = {**os.environ, **project_environment.variables(root)}
+        self._env = {**os.environ, **project_environment.variables(root), **(variables or {})}
         try:
             self._words = shlex.split(text)
         except ValueError as error:

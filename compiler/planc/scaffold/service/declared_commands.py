@@ -45,6 +45,7 @@ _MIGRATIONS = {
     "prisma/migrations": "npx prisma migrate deploy",
     "src/prisma/migrations": "npx prisma migrate deploy",
 }
+_CHANGES_DATA = re.compile(r"migrat|db[: ]push|seed")
 _MIGRATION_SCRIPT = re.compile(r"(\w+[:-])?migrat(e|ions?)([:-](deploy|latest|run|up))?")
 
 _SERVER_SUFFIXES = ".py .js .mjs .cjs .ts .go .rs .java .kt .scala .cs .rb .php .ex".split()  # noqa: SIM905
@@ -214,7 +215,7 @@ def _is_sound(found: Declared) -> bool:
 
 def _completed(root: Path, found: Declared) -> Declared:
     """Add the builds and the migration that the project needs, whichever source has won."""
-    builds, migrations = [], []
+    builds, late, migrations = list[str](), list[str](), []
     programs = {words[0] for each in found.commands.values() for words in simple_commands(each)}
     if programs.intersection(NODE_PROGRAMS) or _node_server(root):
         (manager, install), scripts = _package_manager(root), package_section(root, "scripts")
@@ -222,7 +223,10 @@ def _completed(root: Path, found: Declared) -> Declared:
             root, "devDependencies"
         )
         builds += [install] if has_packages and not os.path.isdir(root / "node_modules") else []
-        builds += [f"{manager} run build"] if "build" in scripts else []
+        if "build" in scripts:
+            # Only a setup is kept away from the developer's own database.
+            whole = " ".join(str(scripts.get(f"{each}build")) for each in ("pre", "", "post"))
+            (late if _CHANGES_DATA.search(whole) else builds).append(f"{manager} run build")
         # `migrate:deploy` is the unattended form of `migrate`.
         names = sorted(filter(_MIGRATION_SCRIPT.fullmatch, scripts), key=len, reverse=True)
         migrations += [f"{manager} run {each}" for each in names]
@@ -231,7 +235,7 @@ def _completed(root: Path, found: Declared) -> Declared:
     migrations += (line for name, line in _MIGRATIONS.items() if os.path.exists(root / name))
     if re.search(r"\bmigrat|\bupgrade\b", " ".join([found.commands[WEB], *found.setups])):
         migrations = []
-    return replace(found, builds=builds + found.builds, setups=migrations[:1] + found.setups)
+    return replace(found, builds=builds + found.builds, setups=late + migrations[:1] + found.setups)
 
 
 def _services_below(root: Path, find: _Source) -> Iterator[tuple[str, Declared]]:

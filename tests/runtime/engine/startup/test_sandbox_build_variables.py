@@ -6,8 +6,9 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from planc_runtime.engine.startup.sandbox_build_variables import NO_HOST, build_variables
+from planc_runtime.engine.startup.sandbox_build_variables import build_variables
 from planc_runtime.plan.entities import Service
+from planc_vocabulary.database_variables import NO_HOST
 
 
 @pytest.mark.parametrize(
