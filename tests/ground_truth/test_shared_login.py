@@ -90,7 +90,8 @@ def test_all_connections_share_one_login(tmp_path, behaviour):
 
 
 @pytest.mark.parametrize(
-    "behaviour", ["answers_302", "answers_303", "answers_401", "answers_403", "error_page"]
+    "behaviour",
+    ["answers_302", "answers_303", "answers_401", "answers_403", "error_page", "other_page"],
 )
 def test_a_lost_session_costs_one_login_and_a_remark(tmp_path, behaviour):
     enough = "expect call open.notes() has len(value) > 80"

@@ -187,3 +187,12 @@ def test_a_port_that_has_closed_again_is_no_answer():
         closed.bind(("127.0.0.1", 0))
 
         assert probed("127.0.0.1", Door("web", closed.getsockname()[1])) == (None, False)
+
+
+def test_without_an_engine_a_service_that_is_built_gets_no_plan_from_the_files(capsys):
+    Path("compose.yaml").write_text("services:\n  web: {build: .}\n  db: {image: mariadb}\n")
+    Path("Dockerfile").write_text("FROM scratch\n")
+
+    assert main(["init"]) == 0
+    assert proposed(capsys.readouterr().out)[:4] == ["init", "--command", "COMMAND", "--with"]
+    assert not Path("plans").exists()

@@ -43,7 +43,8 @@ def compose_files(folder: Path, named: Sequence[str] = ()) -> list[str]:
         command = ["planc", "init", *([str(folder)] if folder != Path() else []), "-f", found[0]]
         raise UsageError(
             f"there are several Compose files, and none has a default name: {', '.join(found)}",
-            f"name one, or several to merge: {shlex.join(command)}",
+            "without containers, name the service's start with --command; "
+            f"otherwise name one file, or several to merge: {shlex.join(command)}",
         )
     return found
 

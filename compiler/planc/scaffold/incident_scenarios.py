@@ -147,7 +147,13 @@ class IncidentScenarios:
         checks = [self._stack.services[e].settings.get("healthcheck", {}) for e in self._services]
         starts = [each.get("start_period", 0) for each in checks]
         jobs = 5 * self._exercise.job_seconds
-        longest = max([jobs, *starts, *self._facts.start_seconds.values()])
+        # With a restart policy, a start that is bound to fail may come before the one that works.
+        starts += (
+            seconds * (1 if self._stack.services[e].settings.get("restart", "no") == "no" else 1.5)
+            for e, seconds in self._facts.start_seconds.items()
+            if e in self._stack.services
+        )
+        longest = max([jobs, *starts])
         least = _MIN_PATIENCE if self._facts.is_observed else _UNOBSERVED_PATIENCE
         return min(max(least, 10 * math.ceil(longest / 5)), _MAX_PATIENCE)
 

@@ -109,7 +109,12 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
     for each in plan.draft.checks:
         if each.failure:
             yield f"  {each.write.step.label} {each.claim}: {each.failure}"
-    if not plan.draft.checks:
+    was_recorded = not plan.facts.entries and any(e.left_out for e in plan.facts.lessons)
+    if any(each.failure for each in plan.draft.checks):
+        yield "  that happened without any fault, so suspect a bug, such as a race between writers"
+    if not plan.draft.checks and was_recorded:
+        yield "  the recorded writes could not be replayed, for the reasons above"
+    elif not plan.draft.checks:
         yield from (f"  {each}" for each in _HOW_TO_RECORD)
     elif plan.gaps:
         yield "to accept a gap, delete its `expect reached` line"
@@ -138,6 +143,9 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
             yield "the recording has a sign-up but no login, so a lost session fails a run"
     for name in map(plan_name, facts.jobs):
         yield f"{name} is treated as a job; if it should stay up, delete `extend {name}`"
+    if not has_containers(plan.stack):
+        for name in (each for each in plan.services if "restart" in settings[each]):
+            yield f"an exit of {name} is only a remark; delete its `restart` line to make it fail"
     for name in facts.unsteady:
         if settings.get(name, {}).get("restart", "no") == "no":
             consequence = "without a `restart` policy, that fails a run"

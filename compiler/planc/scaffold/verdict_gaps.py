@@ -25,8 +25,9 @@ def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
     yield from facts.doubts
     yield from (each for entry in facts.entries for each in entry.doubts)
     yield from (each for lesson in facts.lessons for each in lesson.doubts)
-    failed = (each.write.step.label for each in draft.checks if each.failure)
-    yield from (f"the checks of {each} passing without faults" for each in failed)
+    failed = {each.write.step.label: each.failure for each in draft.checks if each.failure}
+    for label, failure in failed.items():
+        yield f"the checks of {label} passing without faults, instead of {failure}"
 
 
 def _is_valid(request: Request) -> bool:

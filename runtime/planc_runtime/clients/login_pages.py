@@ -8,6 +8,8 @@ from planc_runtime.clients.http_parser import HttpResponse
 from planc_runtime.clients.http_redirects import is_unsafe
 from planc_runtime.clients.spec import HttpRequest
 
+_TO_ANOTHER_PAGE = (302, 303, 307)
+
 
 class LoginPages:
     """The targets that a login has posted to, and those that showed it a page before that.
@@ -18,6 +20,8 @@ class LoginPages:
     def __init__(self) -> None:
         self._targets: set[tuple[str, str]] = set()
         self._shown: set[tuple[str, str]] = set()
+        self._is_direct: dict[object, bool] = {}
+        """Whether an operation is answered without a redirect while its session is good."""
 
     def begin_login(self) -> None:
         self._shown.clear()
@@ -27,6 +31,19 @@ class LoginPages:
             self._targets |= {*self._shown, _path_and_query(request.path)}
         elif 200 <= response.status < 300:
             self._shown.add(_path_and_query(request.path))
+
+    def is_new_redirect(self, operation: object, status: int, *, may_be_lost: bool) -> bool:
+        """Return whether a redirect is an operation's first, in a session that may be lost.
+
+        A login through an API requests no page, so its pages are not known.
+        """
+        if 200 <= status < 300:
+            self._is_direct.setdefault(operation, True)
+        elif status in _TO_ANOTHER_PAGE:
+            if may_be_lost and self._is_direct.get(operation):
+                return True
+            self._is_direct[operation] = False
+        return False
 
     def is_redirect_to_login(self, request: HttpRequest, response: HttpResponse) -> bool:
         location = response.headers.get("location")

@@ -64,6 +64,8 @@ class SharedLoginTransport:
         self._is_stale = False
         self._is_asking = False
         self._was_sent_to_login = False
+        self._operation: object = None
+        """The client and the name of the operation that is being sent."""
 
     @property
     def sent(self) -> bool:
@@ -109,8 +111,15 @@ class SharedLoginTransport:
         self._use.on_used(session)
 
     def _screen(self, request: HttpRequest, response: HttpResponse) -> str | None:
-        if not self._login.pages.is_redirect_to_login(request, response):
-            return None
+        pages, session = self._login.pages, self._session
+        assert session is not None
+        if not pages.is_redirect_to_login(request, response):
+            # A public page accepts a lost session too, so only its beginning counts.
+            may_be_lost = response.status >= 300 and self._use.may_be_lost(
+                replace(session, accepted=session.began)
+            )
+            if not pages.is_new_redirect(self._operation, response.status, may_be_lost=may_be_lost):
+                return None
         self._was_sent_to_login = True
         return f"{response.status} to the login page"
 
@@ -180,6 +189,7 @@ class SharedLoginTransport:
     ) -> Any:
         assert self._session is not None
         self._is_asking, self._was_sent_to_login = True, False
+        self._operation = self._spec.name, operation.name
         try:
             return await method(endpoint, operation, {"token": self._session.token, **scope})
         except Rejected as refusal:

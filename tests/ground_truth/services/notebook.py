@@ -56,6 +56,10 @@ class Notebook(Service):
             return 200, [], json.dumps(seen)
         if path == "/broken":
             return 500, [], f"no row for {session}"
+        if path == "/welcome":
+            return 200, [], "<html>Enter your PIN.</html>"
+        if session not in self.sessions and self.has("other_page"):
+            return 302, ["Location: /welcome"], ""
         if session not in self.sessions:
             status = {"answers_401": 401, "answers_403": 403, "answers_303": 303}
             return status.get(self.behaviour, 302), [f"Location: /login?next={path}"], ""

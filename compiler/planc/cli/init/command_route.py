@@ -20,10 +20,10 @@ from planc.scaffold.recording.sources import has_person, recorder_for
 from planc.scaffold.service.proposal import Proposal, unused_options
 from planc.scaffold.service.service_project import BACKEND, ServiceProject
 from planc.scaffold.service.start_options import StartOptions, variables_of
+from planc.scaffold.service.wiring import suggested
 from planc.scaffold.stack_session import NotObserved
 
 _SANDBOX = "sandbox"
-_ANY_COMMAND = StartOptions(["COMMAND"])
 
 
 def options_of(given: Namespace) -> StartOptions:
@@ -33,7 +33,8 @@ def options_of(given: Namespace) -> StartOptions:
 
 def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> str:
     """Return the command line that does what a proposal and the given options say."""
-    options = options_of(given).completed_by(proposal.options if proposal else _ANY_COMMAND)
+    found = proposal.options if proposal else StartOptions(["COMMAND"], databases=suggested(folder))
+    options = options_of(given).completed_by(found)
     folder /= proposal.folder if proposal else ""
     words = ["planc", "init", *[str(folder)] * (folder != Path()), *options.words()]
     words += [] if given.record is None else ["--record", given.record]
@@ -41,8 +42,13 @@ def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> s
     return printable(shlex.join(words))
 
 
-def propose(folder: Path, proposal: Proposal, given: Namespace) -> int:
+def propose(folder: Path, proposal: Proposal | None, given: Namespace) -> int:
     """Nobody has agreed to a repository's commands yet, so they run only on request."""
+    status = CANNOT_RUN if given.har or given.record is not None else CLEAN
+    if proposal is None:
+        print("nothing was written; to test your service, name the command that starts it:")
+        print(f"  {command_line(folder, None, given)}")
+        return status
     print(f"from {printable(proposal.source)}, planc proposes:")
     print(f"  {command_line(folder, proposal, given)}", flush=True)
     try:
@@ -54,7 +60,7 @@ def propose(folder: Path, proposal: Proposal, given: Namespace) -> int:
         return init_service(folder / proposal.folder, options, given)
     print("nothing was run or written; run that command, after correcting any wrong option")
     print("`planc init --help` explains the options, and `planc init --example` writes an example")
-    return CANNOT_RUN if given.har or given.record is not None else CLEAN
+    return status
 
 
 def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:

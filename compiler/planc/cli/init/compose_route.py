@@ -24,6 +24,7 @@ from planc.scaffold.api_discovery import is_database
 from planc.scaffold.compose_files import origin_of_files
 from planc.scaffold.project_files import StackProject, observe_project, stack_project
 from planc.scaffold.recording.sources import Recorder, recorder_for
+from planc.scaffold.service.declared_commands import looks_like_service
 from planc.scaffold.service.proposal import proposal_for
 from planc.scaffold.stack_session import NotObserved, StackSessions, naming_drivers
 
@@ -37,7 +38,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     is_asked = bool(given.har) or given.record is not None
     offer = "" if given.no_start else _obstacle(root, project, remedies)
     proposal = proposal_for(root) if offer else None
-    if proposal and not given.file:
+    if offer and not given.file and (proposal or _has_own_code(root, project)):
         option = ["--no-start"] if remedies else ["-f", compose_files[0]]
         own = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), *option])
         print(f"{offer}; for a plan of {compose_files[0]} all the same, run `{own}`")
@@ -91,6 +92,11 @@ def _obstacle(root: Path, project: StackProject, remedies: Sequence[str]) -> str
     if project.plan and all(map(is_database, project.plan.stack.services.values())):
         return "the Compose file has only databases"
     return "there is no container engine" if remedies else ""
+
+
+def _has_own_code(root: Path, project: StackProject) -> bool:
+    services = project.plan.stack.services.values() if project.plan else ()
+    return any("build" in each.settings for each in services) or looks_like_service(root)
 
 
 def _observe(

@@ -7,6 +7,7 @@ import re
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from functools import partial
 from urllib.parse import quote
 
@@ -157,6 +158,7 @@ class Fitter:
         if first is None:
             return None
         propose_missing_origins(self._replayer, step)
+        refusal: Refusal | None = first
         for changes in itertools.islice(self._changes(step, first), _MAX_ATTEMPTS):
             with ExitStack() as undo:
                 for each in changes:
@@ -174,7 +176,9 @@ class Fitter:
                 refusal.page and refusal.page.status == 429
             ):
                 break
-        return first
+        last = refusal.page.status if refusal and refusal.page else 0
+        is_other = first.page is not None and first.page.status != last
+        return replace(first, limited=last) if last == 429 or (last >= 500 and is_other) else first
 
     def _changes(self, step: Step, refusal: Refusal) -> Iterator[Sequence[_Change]]:
         """Yield the ways to change a refused step, with the likeliest first."""

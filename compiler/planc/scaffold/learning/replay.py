@@ -61,6 +61,8 @@ class Refusal:
     page: Page | None
     """None if the step was not sent, because `missing` has no value."""
     missing: Slot | None = None
+    limited: int = 0
+    """The status of later attempts, if it suggests that they came too fast."""
 
     def __str__(self) -> str:
         if self.page is None:
@@ -71,7 +73,12 @@ class Refusal:
         recorded = f" instead of {self.step.answer.status}" * (
             self.page.status != self.step.answer.status
         )
-        return f"it got {self.page.status}{recorded}" + f", to {place}" * bool(place)
+        limit = f"; further attempts got {self.limited}, so raise the rate limit if it has one"
+        return (
+            f"it got {self.page.status}{recorded}"
+            + f", to {place}" * bool(place)
+            + limit * bool(self.limited)
+        )
 
 
 class Replayer:
