@@ -203,3 +203,4 @@ def test_only_an_sql_database_crashes(tmp_path: Path) -> None:
     text, _ = write(tmp_path, exercise, links=[("web", "db"), ("web", "redis")])
 
     assert re.search(r"for target in \[db, web\] \{\s+busy_crash", text)
+    assert re.search(r"for target in \[db, db, db\] \{\s+sudden_crash", text)

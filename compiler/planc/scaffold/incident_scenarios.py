@@ -19,6 +19,8 @@ MAX_TARGETS, MAX_DEPENDENCIES = 10, 4
 """The most services that are restarted, and the most that get a scenario as a dependency."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
 _MAX_OUTAGE = 20
+_SUDDEN_CRASHES = 3
+"""One crash often falls just after a database has written its log."""
 _TRIAL_LOAD = "4s"
 _RECONNECT = "3s"
 """Until a caller has reconnected, it reads past its cache."""
@@ -135,8 +137,10 @@ class IncidentScenarios:
     @property
     def _loops(self) -> list[tuple[LibraryFault, list[str]]]:
         """A new container can lose everything, so it comes last."""
+        databases = [each for each in self._crashed if each not in self._own]
         loops = (
             (library.BUSY_CRASH, self._crashed),
+            (library.SUDDEN_CRASH, databases * _SUDDEN_CRASHES),
             (library.GRACEFUL_RESTART, self._restarted),
             (library.NEW_CONTAINER, self._replaced),
         )
@@ -318,7 +322,7 @@ _ADD = "the scenarios' lists are yours to extend"
 
 
 def _listed(services: Iterable[str]) -> str:
-    return ", ".join(map(plan_name, services))
+    return ", ".join(map(plan_name, dict.fromkeys(services)))
 
 
 def _together(steps: Sequence[str]) -> list[str]:

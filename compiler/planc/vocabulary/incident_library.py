@@ -108,6 +108,11 @@ BUSY_CRASH = LibraryFault(
     incidents.BUSY_CRASH,
     "an answer before the commit, or a job that is not done again. The pause lets work pile up",
 )
+SUDDEN_CRASH = LibraryFault(
+    "sudden_crash",
+    incidents.SUDDEN_CRASH,
+    "a commit that is written only after its answer",
+)
 NEW_CONTAINER = LibraryFault(
     "new_container",
     incidents.NEW_CONTAINER,
@@ -138,7 +143,7 @@ OF_DEPENDENCIES = (
 )
 """In the order in which none hides the damage of an earlier one. A restart reconnects a caller and
 empties a cache, so those with restarts come first."""
-ALL = (GRACEFUL_RESTART, BUSY_CRASH, NEW_CONTAINER, *OF_DEPENDENCIES)
+ALL = (GRACEFUL_RESTART, BUSY_CRASH, SUDDEN_CRASH, NEW_CONTAINER, *OF_DEPENDENCIES)
 
 
 def text() -> str:

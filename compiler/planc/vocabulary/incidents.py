@@ -96,6 +96,7 @@ CALLERS_CRASH = Incident(
 BUSY_CRASH = Incident(
     "crashes while it is busy", Victim.OWN, (Blow(("pause",), 2000), Blow(("crash",), 500, at=2200))
 )
+SUDDEN_CRASH = Incident("crashes", Victim.ANY, (Blow(("crash",), 500),))
 NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (Blow(("upgrade",)),))
 NAME_MOVES = Incident(
     "moves its name to another node",
