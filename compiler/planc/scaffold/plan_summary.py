@@ -114,7 +114,7 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
         yield "  that happened without any fault, so suspect a bug, such as a race between writers"
     if not plan.draft.checks and was_recorded:
         yield "  the recorded writes could not be replayed, for the reasons above"
-    elif not plan.draft.checks:
+    if not plan.draft.checks:
         yield from (f"  {each}" for each in _HOW_TO_RECORD)
     elif plan.gaps:
         yield "to accept a gap, delete its `expect reached` line"
