@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc.errors import UsageError
+from planc.scaffold.init_command import init_command
 from planc.scaffold.plan_syntax import literal
 from planc_vocabulary.compose import is_compose_file
 from planc_vocabulary.compose.file_selection import (
@@ -40,11 +41,11 @@ def compose_files(folder: Path, named: Sequence[str] = ()) -> list[str]:
         return files[:1] if listed == listed_files(root, {}, read_file) else files
     found = candidates(folder)
     if found[1:]:
-        command = ["planc", "init", *([str(folder)] if folder != Path() else []), "-f", found[0]]
+        command = init_command(folder, "-f", found[0])
         raise UsageError(
             f"there are several Compose files, and none has a default name: {', '.join(found)}",
             "without containers, name the service's start with --command; "
-            f"otherwise name one file, or several to merge: {shlex.join(command)}",
+            f"otherwise name one file, or several to merge: {command}",
         )
     return found
 

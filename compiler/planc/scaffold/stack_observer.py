@@ -14,7 +14,7 @@ from planc.scaffold.plan_syntax import literal
 from planc.scaffold.recording.exchanges import Exchange
 from planc.scaffold.stack_facts import StackFacts, long_running
 from planc.scaffold.stack_names import StackNames
-from planc.scaffold.stack_session import StackSessions
+from planc.scaffold.stack_session import StackSessions, python_step
 from planc.scaffold.survey.entries import Guesses
 from planc.scaffold.survey.stack_survey import SurveyOrder, survey
 from planc.vocabulary.faults import FAULTS
@@ -82,8 +82,7 @@ class StackObserver:
 
     def _step(self, function: Callable[..., object], file: PurePath) -> str:
         names = StackNames(self.stack)
-        groups = "".join(f", nodes({names.group(e)})" for e in _services(self.stack, self.jobs))
-        return f'python "{function.__module__}:{function.__name__}"({literal(str(file))}{groups})'
+        return python_step(function, file, map(names.group, _services(self.stack, self.jobs)))
 
     def _plan(self, steps: Sequence[str]) -> str:
         head = ['scenario "the stack is observed" {', f"timeout {_TIMEOUT}", "mortal"]

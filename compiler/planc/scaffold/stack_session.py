@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import os
 import shutil
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
@@ -18,6 +18,7 @@ from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_s
 from planc.runner.report_dir import LOG, scratch_dir
 from planc.runner.request import RunRequest
 from planc.scaffold import survey_exchange
+from planc.scaffold.plan_syntax import literal
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.compose.stack import Stack, plan_name
 
@@ -112,6 +113,12 @@ class StackSessions:
 
     def forget(self) -> None:
         shutil.rmtree(self.reports, ignore_errors=True)
+
+
+def python_step(function: Callable[..., object], file: PurePath, groups: Iterable[str]) -> str:
+    """Return the step that calls a function with the exchanged file and each group's nodes."""
+    nodes = "".join(f", nodes({each})" for each in groups)
+    return f'python "{function.__module__}:{function.__name__}"({literal(str(file))}{nodes})'
 
 
 @contextmanager

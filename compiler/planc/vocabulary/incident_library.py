@@ -110,7 +110,7 @@ BUSY_CRASH = LibraryFault(
 )
 SUDDEN_CRASH = LibraryFault(
     "sudden_crash",
-    incidents.SUDDEN_CRASH,
+    incidents.CRASH,
     "a commit that is written only after its answer",
 )
 NEW_CONTAINER = LibraryFault(

@@ -96,7 +96,9 @@ CALLERS_CRASH = Incident(
 BUSY_CRASH = Incident(
     "crashes while it is busy", Victim.OWN, (Blow(("pause",), 2000), Blow(("crash",), 500, at=2200))
 )
-SUDDEN_CRASH = Incident("crashes", Victim.ANY, (Blow(("crash",), 500),))
+CRASH = Incident(
+    "crashes", Victim.ANY, (Blow(("crash",), 500),), hits_each_node=True, tests_internals=True
+)
 NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (Blow(("upgrade",)),))
 NAME_MOVES = Incident(
     "moves its name to another node",
@@ -114,9 +116,7 @@ OPENING = (
     LOST_REPLIES,
     RESTART,
     CHILD_DEATH,
-    Incident(
-        "crashes", Victim.ANY, (Blow(("crash",), 500),), hits_each_node=True, tests_internals=True
-    ),
+    CRASH,
     SLOW,
     Incident("fails over", Victim.REPLICATED, (Blow(("crash", "restart", "isolate"), 8000),)),
     # The former leader keeps its connections, so its callers must notice its new role.

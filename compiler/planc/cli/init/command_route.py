@@ -13,6 +13,7 @@ from planc.cli.output.progress import NoticeDisplay
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN
 from planc.project.host_capabilities import HostCapabilities
+from planc.scaffold.init_command import init_command
 from planc.scaffold.plan_syntax import printable
 from planc.scaffold.project_files import observe_project
 from planc.scaffold.recording.recorded_command import RecordedCommand
@@ -36,10 +37,10 @@ def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> s
     found = proposal.options if proposal else StartOptions(["COMMAND"], databases=suggested(folder))
     options = options_of(given).completed_by(found)
     folder /= proposal.folder if proposal else ""
-    words = ["planc", "init", *[str(folder)] * (folder != Path()), *options.words()]
+    words = options.words()
     words += [] if given.record is None else ["--record", given.record]
     words += (word for each in given.har or () for word in ("--har", each))
-    return printable(shlex.join(words))
+    return printable(init_command(folder, *words))
 
 
 def propose(folder: Path, proposal: Proposal | None, given: Namespace) -> int:

@@ -22,6 +22,7 @@ from planc.exit_status import CANNOT_RUN, CLEAN
 from planc.project.host_capabilities import HostCapabilities, missing_on_engine
 from planc.scaffold.api_discovery import is_database
 from planc.scaffold.compose_files import origin_of_files
+from planc.scaffold.init_command import init_command
 from planc.scaffold.project_files import StackProject, observe_project, stack_project
 from planc.scaffold.recording.sources import Recorder, recorder_for
 from planc.scaffold.service.declared_commands import looks_like_service
@@ -40,7 +41,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     proposal = proposal_for(root) if offer else None
     if offer and not given.file and (proposal or _has_own_code(root, project)):
         option = ["--no-start"] if remedies else ["-f", compose_files[0]]
-        own = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), *option])
+        own = init_command(folder, *option)
         print(f"{offer}; for a plan of {compose_files[0]} all the same, run `{own}`")
         return command_route.propose(folder, proposal, given)
     if is_asked and remedies:
@@ -107,7 +108,6 @@ def _observe(
     recorder: Recorder | None,
 ) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
-
     missing = missing_on_engine(given.allow_remote_engine)
     sessions = StackSessions(root, project.config, NoticeDisplay())
     try:
@@ -124,7 +124,6 @@ def _observe(
 
 def _docker(root: Path, given: Namespace) -> tuple[engine_options.Place, list[str]]:
     """Return where containers run, or else the reason why they cannot, with the fix."""
-
     try:
         place = engine_options.place_of(given, ["docker"])
         here = None if place.engine else HostCapabilities(root).here("docker", ["restart"])

@@ -186,11 +186,12 @@ def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
 
 def _advise_on_own_system(folder: Path) -> None:
     from planc.scaffold.compose_files import candidates
+    from planc.scaffold.init_command import init_command
 
     for inner in [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]:
-        command = f"planc init {shlex.quote(str(inner))}"
+        command = init_command(inner)
         print(f"note: this is an example; `{command}` writes a plan for the Compose file there")
-    command = shlex.join(["planc", "init", *[str(folder)] * (folder != Path()), "--command"])
+    command = init_command(folder, "--command")
     print(f"note: to test your own service, name the command that starts it: {command} 'COMMAND'")
 
 

@@ -39,6 +39,7 @@ from planc.scaffold.recording.traffic_filter import (
 )
 from planc.scaffold.stack_facts import has_containers
 from planc.scaffold.stack_session import NotObserved, StackSessions, exits_of
+from planc.scaffold.survey.open_doors import STARTING
 from planc_runtime.remote.tunnel import HeldNode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.address_variables import NodeAddress, address_variables
@@ -260,7 +261,7 @@ def _answers(entrance: Entrance, upstream: int) -> bool:
     try:
         with closing(http.client.HTTPConnection(LOOPBACK, upstream, timeout=2)) as connection:
             connection.request("GET", "/", headers={"Host": entrance.door().host})
-            return connection.getresponse().status not in (502, 503, 504)
+            return connection.getresponse().status not in STARTING
     except (OSError, ValueError, http.client.HTTPException):
         return False
 

@@ -14,6 +14,7 @@ from typing import Any
 from planc.scaffold.recording.exchanges import Door, SentRequest
 from planc.scaffold.survey.http_sender import TIMEOUT, HttpSender
 from planc.scaffold.survey.node_networks import NodeNetworks, running_nodes
+from planc.scaffold.survey.open_doors import STARTING
 
 OPENS_WITHIN = 120
 """The seconds in which a command must open a port, and later become ready."""
@@ -29,7 +30,6 @@ _HEALTH_PATHS = (
     *("/ready", "/readyz", "/health", "/healthz", "/healthcheck", "/actuator/health", "/up"),
     *("/api/health", "/api/v1/health", "/ping", "/status"),
 )
-_STARTING = (502, 503, 504)
 
 
 @dataclass(frozen=True)
@@ -111,7 +111,7 @@ def probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
             continue
         if answers[-1].is_success:
             break
-    is_final = not any(each.status in _STARTING for each in answers)
+    is_final = not any(each.status in STARTING for each in answers)
     answers.append(OpenPort(door.port, _UNKNOWN_PATH, unknown))
     # A probe would follow a redirect, which may lead out of the test network.
     best = min(

@@ -12,7 +12,7 @@ from pathlib import Path, PurePath
 from planc.errors import UsageError
 from planc.live.statement_compiler import CompileError
 from planc.runner.pytest_supervisor import RunObserver
-from planc.scaffold.plan_syntax import literal, printable
+from planc.scaffold.plan_syntax import printable
 from planc.scaffold.project_files import StackProject, project_settings
 from planc.scaffold.service import first_start
 from planc.scaffold.service.first_start import FIRST_RANDOM_PORT, OPENS_WITHIN, OpenPort
@@ -22,7 +22,7 @@ from planc.scaffold.service.start_options import StartOptions
 from planc.scaffold.service.wiring import wire
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
-from planc.scaffold.stack_session import NotObserved, StackSessions
+from planc.scaffold.stack_session import NotObserved, StackSessions, python_step
 from planc_runtime.results.summary import ExitSummary
 
 BACKEND = "local"
@@ -115,11 +115,8 @@ class ServiceProject:
     def _ports(
         self, sessions: StackSessions, library: StartLibrary
     ) -> Mapping[str, Sequence[OpenPort]]:
-        groups = "".join(f", nodes({each})" for each in library.names)
-
         def plan(file: PurePath) -> str:
-            function = f"{first_start.__name__}:{first_start.observe.__name__}"
-            step = f'python "{function}"({literal(str(file))}{groups})'
+            step = python_step(first_start.observe, file, library.names)
             scenario = f'scenario "the service starts" {{\ntimeout 30min\n{step}\n}}'
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 

@@ -13,7 +13,8 @@ from planc_vocabulary.compose.ports import WELL_KNOWN_NAMES
 STARTS_WITHIN = 60.0
 """The seconds in which a published port must open."""
 _POLL_SECONDS = 0.25
-_STARTING = (502, 503, 504)
+STARTING = (502, 503, 504)
+"""The statuses of a server whose application may not be up yet."""
 
 
 def responding(
@@ -34,7 +35,7 @@ def responding(
         Entry(e.service, n, e.host, e.prefix) for e in entries for n in open_ports(e, networks)
     ]
     for entry in found:
-        while (status := _status(entry, addresses[entry.service])) in _STARTING:
+        while (status := _status(entry, addresses[entry.service])) in STARTING:
             if time.monotonic() > deadline:
                 break
             time.sleep(_POLL_SECONDS)

@@ -1,0 +1,11 @@
+"""The command lines of `planc init` that its messages suggest."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+
+def init_command(folder: Path, *options: str) -> str:
+    """Return a line for a shell. It names the folder unless that is the working directory."""
+    return shlex.join(["planc", "init", *([] if folder == Path() else [str(folder)]), *options])
