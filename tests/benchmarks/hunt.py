@@ -77,10 +77,10 @@ def measure(project: Project, bases: list[BaseScenario], bug: str, options: Any)
     with local_executor(project) as executor:
         store = FindingStore(project, None, "")
         search = Search(bases, executor, store, options.seed, planted, ranges)
-        search.generator.is_plain = options.way == "random"
+        search.schedules.generator.is_plain = options.way == "random"
         start, failures = cpu_time(executor), []
         while cpu_time(executor) - start < options.seconds and not (failures and planted):
-            trial, result = search.run_next_trial()
+            trial, result = search.schedules.run_next_trial()
             failures += [(trial, result)] if result.violations else []
         record = {
             "bug": bug,
@@ -92,7 +92,12 @@ def measure(project: Project, bases: list[BaseScenario], bug: str, options: Any)
             "verdicts": dict(search.stats.verdicts),
             "violations": [result.violations[0].text for _, result in failures],
         }
-        findings = [f for each in failures if options.shrink and (f := search.investigate(*each))]
+        if options.shrink:
+            for each in failures:
+                search.triage.submit(*each)
+            while search.triage.confirm_next():
+                pass
+        findings = search.stats.findings
         return {
             **record,
             "faults": [len(e.trial.schedule) - len(e.trial.operator_actions) for e in findings],

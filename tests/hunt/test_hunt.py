@@ -18,6 +18,7 @@ from planc.format import format_source
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
+from planc.hunt.corpus_progress import Progress
 from planc.hunt.fault_model import FaultKinds, FaultModel, infer_tolerated
 from planc.hunt.fault_schedule_strategies import (
     RANDOM_FAULTS,
@@ -194,7 +195,8 @@ def test_planc_yaml_restricts_the_fault_model(starter: Path, planc: Planc) -> No
 def test_a_corpus_sums_all_hunts_in_its_folder(tmp_path: Path) -> None:
     coverage = StateCoverage(Counter({("crash", "leader"): 2}), Counter({"leader": 1}))
     for seed in (5, 5, 6):
-        Corpus(tmp_path).add(seed, HuntStats(Counter(passed=3), 1800.0, coverage=coverage))
+        stats = HuntStats(Counter(passed=3), 1800.0, coverage=coverage)
+        Corpus(tmp_path).add(seed, stats, ("sim", ""), Progress())
 
     corpus = Corpus(tmp_path)
 

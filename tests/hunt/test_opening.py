@@ -68,7 +68,7 @@ def hunt(rule, runs=1, tolerates="", budget=None, plan=PLAN):
     store = FindingStore(project, None, "planc hunt", "local")
     budget, kept = budget or Budget(runs, deterministic=False), UnresolvedSchedules(Path("kept"))
     search = Search(bases, executor, store, 1, None, (), budget, kept)
-    stats = search.run(1, lambda _: None, lambda _: None)
+    stats = search.run(1)
     return stats, executor.trials, "\n".join(terminal_summary(stats, bases))
 
 

@@ -15,7 +15,7 @@ from planc.hunt.finding_store import FindingStore
 from planc.hunt.opening_rounds import Outcome, Round
 from planc.hunt.overview import overview_lines
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.search import Search, Stage
+from planc.hunt.search import Part, Search
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.summary import exit_status, summary_lines
 from planc.hunt.time_budget import Budget
@@ -108,9 +108,9 @@ def hunt(
     budget = Budget(budget) if isinstance(budget, int) else budget
     bases, store = load(**plan), FindingStore(Project.find(), None, "planc hunt")
     unresolved = UnresolvedSchedules(Path("unresolved"))
-    stages = [Stage.SCHEDULES, *[Stage.OPENING] * opens]
+    stages = [Part.SCHEDULES, *[Part.OPENING] * opens]
     search = Search(bases, executor, store, 1, bug, (), budget, unresolved, stages)
-    return search.run(1, lambda _: None, lambda _: None, first_only=first)
+    return search.run(1, first_only=first)
 
 
 def saved() -> list[str]:

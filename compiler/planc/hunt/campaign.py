@@ -19,17 +19,18 @@ from planc.hunt.admission import default_workers
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
-from planc.hunt.finding_store import Finding, FindingStore
+from planc.hunt.corpus_progress import Progress
+from planc.hunt.failure_triage import FindingObserver
+from planc.hunt.finding_store import FindingStore
 from planc.hunt.overview import overview_lines
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.points.reports import PAGE, write_reports
-from planc.hunt.search import Search, Stage
+from planc.hunt.search import Part, Search
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import markdown_report
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial_executor import TrialExecutor, local_executor
-from planc.hunt.trial_result import RUN_ENDS
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.hunt.unsupported_faults import unsupported_kinds
 from planc.project.project import Project
@@ -55,6 +56,7 @@ class HuntRequest:
     planted_bug: str | None = None
     findings_folder: Path | None = None
     first_only: bool = False
+    strict: bool = False
     plain_random: bool = False
     only_points: bool = False
     started: float = field(default_factory=time.monotonic)
@@ -73,12 +75,10 @@ class HuntResult:
     """The page with the diagrams of the failure points, if the hunt had that stage."""
 
 
-class HuntObserver(Protocol):
+class HuntObserver(FindingObserver, Protocol):
     def tick(self, stats: HuntStats) -> None: ...
 
     def notice(self, text: str) -> None: ...
-
-    def found(self, finding: Finding, report: Path | None) -> None: ...
 
 
 class Hunt:
@@ -112,9 +112,11 @@ class Hunt:
 
     def run(self, observer: HuntObserver) -> HuntResult:
         unresolved = UnresolvedSchedules(self._project.reports(None) / "hunted" / "unresolved")
-        stats = self._search(observer, unresolved)
+        target = self._request.backend, self._request.planted_bug or ""
+        progress = self._corpus.progress(target) if self._corpus else Progress()
+        stats = self._search(observer, unresolved, progress)
         if self._corpus is not None:
-            self._corpus.add(self._request.seed, stats)
+            self._corpus.add(self._request.seed, stats, target, progress)
         coverage = self._corpus.coverage if self._corpus else stats.coverage
         report = self._project.reports(None) / "hunt.md"
         write_atomically(
@@ -129,10 +131,11 @@ class Hunt:
         kept = unresolved.folder if unresolved.counts else None
         return HuntResult(stats, coverage, report, kept, page)
 
-    def _search(self, observer: HuntObserver, unresolved: UnresolvedSchedules) -> HuntStats:
+    def _search(
+        self, observer: HuntObserver, unresolved: UnresolvedSchedules, progress: Progress
+    ) -> HuntStats:
         request = self._request
         with ExitStack() as stack:
-            # The reports of findings are always produced on this host.
             local = stack.enter_context(
                 local_executor(
                     self._project,
@@ -162,27 +165,23 @@ class Hunt:
                 self._ranges,
                 budget,
                 unresolved,
-                _stages(request),
+                _parts(request),
+                observer=observer,
+                progress=progress,
             )
-            search.generator.is_plain = request.plain_random
+            search.stats.is_strict = request.strict
+            search.schedules.generator.is_plain = request.plain_random
             search.stats.known_states = frozenset(
                 self._corpus.coverage.states if self._corpus else ()
             )
-
-            def report(finding: Finding) -> None:
-                page = None
-                if budget.has_time(finding.result.seconds) and finding.violation.text != RUN_ENDS:
-                    page = local.write_report(finding, lambda _: not budget.has_time(0.0))
-                observer.found(finding, page)
-
             workers = request.workers or workers
-            return search.run(workers, observer.tick, report, first_only=request.first_only)
+            return search.run(workers, observer.tick, first_only=request.first_only)
 
 
-def _stages(request: HuntRequest) -> Collection[Stage]:
+def _parts(request: HuntRequest) -> list[Part]:
     if request.only_points:
-        return [Stage.POINTS]
-    return [Stage.SCHEDULES] if request.plain_random else list(Stage)
+        return [Part.POINTS]
+    return [Part.SCHEDULES] if request.plain_random else list(Part)
 
 
 def unused_seed(used: Collection[int]) -> int:

@@ -1,4 +1,4 @@
-"""On-disk store that accumulates the used seeds and the state coverage across runs of `planc hunt`.
+"""On-disk store of the used seeds, the passed trials and the state coverage of many hunts.
 
 Each hunt adds one file, so the corpora of two hosts are merged by copying files.
 """
@@ -12,12 +12,15 @@ from typing import Any
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
+from planc.hunt.corpus_progress import Progress
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats
 from planc_vocabulary.simulator_versions import CURRENT
 
 _VERSION = 1
 _INJECTIONS_KEY = "strikes"  # stored key
+Target = tuple[str, str]
+"""The backend and the planted bug. A pass says nothing about another of either."""
 
 
 class Corpus:
@@ -28,10 +31,19 @@ class Corpus:
         self.runs = 0
         self.simulated_seconds = 0.0
         self.coverage = StateCoverage()
+        self._results: list[tuple[int, Target, dict[str, bool]]] = []
+        """For each hunt, its number and whether each of its trials passed."""
         for path in sorted(folder.glob("*.json")):
             self._read(path)
 
-    def add(self, seed: int, stats: HuntStats) -> None:
+    def progress(self, target: Target) -> Progress:
+        earlier: dict[str, int] = {}
+        for number, other, results in sorted(self._results, key=lambda each: each[0]):
+            if other == target:
+                earlier.update((key, number if passed else 0) for key, passed in results.items())
+        return Progress(earlier)
+
+    def add(self, seed: int, stats: HuntStats, target: Target, progress: Progress) -> None:
         """Store a hunt and add it to the totals. Raise UsageError if it cannot be written."""
         coverage = stats.coverage
         entry = {
@@ -43,6 +55,9 @@ class Corpus:
             _INJECTIONS_KEY: [[*key, count] for key, count in sorted(coverage.injections.items())],
             "roles": dict(sorted(coverage.roles.items())),
             "states": sorted(coverage.states),
+            "number": 1 + max((each[0] for each in self._results), default=0),
+            "target": target,
+            "passed": dict(sorted(progress.results.items())),
         }
         number = 1
         while (path := self._folder / f"hunt-{seed}-{number}.json").exists():
@@ -73,4 +88,7 @@ class Corpus:
         self.runs += int(entry["runs"])
         self.simulated_seconds += float(entry["simulated"])
         self.hunts += 1
+        if "passed" in entry:
+            backend, bug = entry["target"]
+            self._results.append((int(entry["number"]), (backend, bug), dict(entry["passed"])))
         self.coverage.add(coverage)

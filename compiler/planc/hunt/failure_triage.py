@@ -6,6 +6,8 @@ import threading
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Protocol
 
 from planc.hunt.failure_causes import (
     Cause,
@@ -25,6 +27,10 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
 _MAX_FINDINGS_PER_CHECK = 5
+
+
+class FindingObserver(Protocol):
+    def found(self, finding: Finding, report: Path | None) -> None: ...
 
 
 @dataclass(frozen=True, eq=False)
@@ -58,8 +64,13 @@ class Triage:
     """A queue of failures. Those that may have one cause are examined one at a time."""
 
     def __init__(
-        self, confirmer: Confirmer, stats: HuntStats, unresolved: UnresolvedSchedules
+        self,
+        confirmer: Confirmer,
+        stats: HuntStats,
+        unresolved: UnresolvedSchedules,
+        observer: FindingObserver | None = None,
     ) -> None:
+        self._observer = observer
         self._confirmer = confirmer
         self._stats = stats
         self._unresolved = unresolved
@@ -71,7 +82,9 @@ class Triage:
         self._invalid_checks: set[tuple[str, ViolationKey]] = set()
         """The inferred checks, by base scenario, that hold only under its own faults."""
 
-    def submit(self, trial: Trial, result: TrialResult, *, is_schedule: bool = True) -> None:
+    def submit(
+        self, trial: Trial, result: TrialResult, *, is_schedule: bool = True, confirm: bool = True
+    ) -> None:
         if not result.violations:
             return
         failure = _Failure(trial, result, is_schedule)
@@ -82,14 +95,18 @@ class Triage:
         if is_queued:
             self._count_duplicate(failure)
 
-    def findings(self) -> Iterator[Finding]:
-        """Examine the failures that no other worker is responsible for, and yield new findings."""
-        while (failure := self._take()) is not None:
-            try:
-                yield from self._examine(failure)
-            finally:
-                with self._lock:
-                    self._busy.remove(failure)
+    def confirm_next(self) -> bool:
+        """Examine a failure that no other worker has taken. Return whether there is one."""
+        if (failure := self._take()) is None:
+            return False
+        try:
+            for finding in self._examine(failure):
+                if self._observer is not None:
+                    self._observer.found(finding, None)
+        finally:
+            with self._lock:
+                self._busy.remove(failure)
+        return True
 
     def without_invalid_checks(self, trial: Trial) -> Trial:
         """Drop the inferred checks that would end every cluster of the opening at once."""

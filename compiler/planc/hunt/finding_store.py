@@ -13,9 +13,10 @@ from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
+from planc.hunt.advisories import Advisory
 from planc.hunt.finding_titles import title_of
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, print_plan
-from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial import Episode, PlanFile, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.pipeline.lint_driver import lint_files
 from planc.project.lint_selection import selection_of
@@ -48,6 +49,13 @@ class Finding:
     is_shrunk: bool = True
     retraction: str = ""
     """Why its replays or controls have shown that it is no finding."""
+    advisory: Advisory | None = None
+    known_bug: str = ""
+    """The reason of its `xfail`."""
+    is_earlier: bool = False
+    """Whether an earlier hunt has saved it."""
+    episodes: tuple[Episode, ...] = ()
+    """The episodes of this hunt that it explains."""
 
 
 class FindingStore:

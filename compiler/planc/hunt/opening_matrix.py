@@ -21,6 +21,8 @@ class Cell:
     episode: Episode
     result: Round = field(default_factory=lambda: Round(Outcome.NOT_TRIED))
     attempts: int = 0
+    passed_earlier: bool = False
+    """Whether it passed when a hunt of the corpus last tried it."""
 
     @property
     def planned_seconds(self) -> float:

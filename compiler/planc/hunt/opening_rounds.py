@@ -29,6 +29,7 @@ class Outcome(Enum):
     INDETERMINATE = "indeterminate"
     PASSED = "passed"
     NO_EFFECT = "no effect"
+    ACCEPTED = "accepted"
     UNSUPPORTED = "unsupported"
     NO_TARGET = "-"
 

@@ -1,176 +1,84 @@
-"""Queue of the episodes of a hunt's opening, which follow each other in one cluster.
-
-A violation ends that cluster, and the remaining episodes continue on new ones.
-"""
+"""The stages of a hunt that run incidents: the opening, and the longer incidents after it."""
 
 from __future__ import annotations
 
-import threading
-from collections.abc import Callable, Sequence
-from dataclasses import replace
-from random import Random
+from collections.abc import Callable
 
-from planc.hunt.base_scenario import BaseScenario, LibraryUse
-from planc.hunt.opening import distinct_loads, episodes
-from planc.hunt.opening_matrix import Cell, Matrix
-from planc.hunt.opening_rounds import Outcome, Round
-from planc.hunt.shared_clusters import is_repeatable
-from planc.hunt.statement_filter import is_cross_service_check
+from planc.hunt.episode_queue import Batch, EpisodeQueue
+from planc.hunt.failure_triage import Triage
+from planc.hunt.opening_matrix import Cell
+from planc.hunt.schedule_stage import ScheduleStage
+from planc.hunt.stats import RunPurpose
 from planc.hunt.trial import Trial
-from planc.hunt.trial_generator import TrialGenerator, with_more_load
-from planc.hunt.trial_result import UNFINISHED, TrialResult
-from planc.syntax import nodes as n
+from planc.hunt.trial_result import NOT_STARTED, TrialResult
+from planc.hunt.trial_runner import TrialRunner
 
-Batch = list[Cell]
-_MAX_ROUNDS = 60
-"""More episodes in one cluster could exceed the timeout of its scenario."""
-_SMALLEST_SPLIT = 4
-_ATTEMPTS = 2
+_USUAL_WINDOW = 6.0
+"""The seconds by which a random schedule exceeds a cluster's first and last episode."""
 
 
 class OpeningStage:
     def __init__(
-        self, bases: Sequence[BaseScenario], generator: TrialGenerator, seed: int, backend: str
+        self, queue: EpisodeQueue, runner: TrialRunner, triage: Triage, schedules: ScheduleStage
     ) -> None:
-        self.matrix = Matrix()
-        self._is_real = backend != "sim"
-        self._waiting: list[Batch] = []
-        self._active: list[Batch] = []
-        self._spent = self._planned = 0.0
-        self._lock = threading.Lock()
-        for base in (_using_its_plan(_without_idle_waits(e)) for e in distinct_loads(bases)):
-            random = Random(f"{seed}/opening/{base.location}")
-            fixed = episodes(base, generator.unsupported, backend)
-            cells = [
-                Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode
-            ]
-            self.matrix.cells += cells
-            shared = [each for each in cells if is_repeatable(base) and not each.episode.is_late]
-            self._waiting += (
-                shared[at : at + _MAX_ROUNDS] for at in range(0, len(shared), _MAX_ROUNDS)
-            )
-            self._waiting += ([each] for each in cells if each not in shared)
-        # The internals of stock servers come last.
-        self._waiting.sort(
-            key=lambda e: e[0].episode.is_late and e[0].episode.incident.tests_internals
+        """Each cluster counts as one of the `schedules` towards `--runs`."""
+        self._queue = queue
+        self._runner = runner
+        self._triage = triage
+        self._schedules = schedules
+
+    def step(self) -> bool:
+        return self._run_next(lambda cell: not cell.episode.is_late)
+
+    def step_long_incident(self) -> bool:
+        budget, queue = self._runner.budget, self._queue
+        pace = queue.matrix.pace if budget.deterministic else 1.0
+
+        def fits(cell: Cell) -> bool:
+            return cell.episode.is_late and self._runner.may_search(cell.planned_seconds * pace)
+
+        # A failure in the opening needs more clusters, which a limited number of runs must allow.
+        is_due = not budget.is_reproducible or not (
+            queue.clusters_needed or budget.is_in_last_stage(self._schedules.order.generated)
         )
+        return is_due and self._run_next(fits)
 
-    @property
-    def clusters_needed(self) -> int:
-        """The number of runs that the rest of the opening takes if nothing fails."""
-        with self._lock:
-            return sum(not each[0].episode.is_late for each in (*self._waiting, *self._active))
-
-    @property
-    def is_running(self) -> bool:
-        return any(not each[0].episode.is_late for each in self._active[:])
-
-    def take(self, is_wanted: Callable[[Cell], bool]) -> tuple[Batch, Trial] | None:
-        """Return the next episodes whose first is wanted, and the trial that has them all."""
-        with self._lock:
-            if (batch := next((e for e in self._waiting if is_wanted(e[0])), None)) is None:
-                return None
-            self._waiting.remove(batch)
-            self._active.append(batch)
-        return batch, replace(_joined(batch), reports_rounds=True)
-
-    def finish(self, batch: Batch, result: TrialResult) -> Trial | None:
-        """Record a run and queue what it has left. Return the part of it that has run, or None if
-        the run does not count, because another one replaces it or it was optional.
-        """
-        with self._lock:
-            self._active.remove(batch)
-            if result.has_unusable_suite:
-                location = batch[0].trial.base.location
-                self._waiting = [e for e in self._waiting if e[0].trial.base.location != location]
-                self.matrix.cells = [
-                    each
-                    for each in self.matrix.cells
-                    if each.trial.base.location != location
-                    or each.result.outcome is not Outcome.NOT_TRIED
-                ]
-                return batch[0].trial
-            if result.verdict == "skipped" and self._drop(batch, result.unsupported_fault):
-                return None
-            if result.verdict in UNFINISHED and batch[0].episode.is_late:
-                return None
-            for cell, done in zip(batch, result.rounds, strict=False):
-                cell.result = done
-            last = min(len(result.rounds), len(batch) - 1)
-            self._measure(batch[: last + 1], result)
-            trial = _joined(batch[: last + 1])
-            # A cluster that does not start will not do so for the next episode either.
-            has_not_started = result.verdict in ("error", "skipped") and not result.fault_count
-            if result.verdict in (*UNFINISHED, "passed") or result.is_aborted or has_not_started:
-                return trial
-            if result.violations:
-                batch[last].result = Round(Outcome.FAILED)
-            elif len(result.rounds) < len(batch):
-                batch[last].result = Round(Outcome.INCONCLUSIVE)
-            is_repeated = self._repeat_undecided(batch[: last + 1], result)
-            self._continue_with(batch[last + 1 :])
-            return None if is_repeated and not result.violations else trial
-
-    def _drop(self, batch: Batch, kind: str) -> bool:
-        """Continue without a kind of fault that the backend lacks. Return whether there is one."""
-        rest = []
-        for cell in batch:
-            faults = (each.statements[0] for each in cell.trial.schedule)
-            if any(isinstance(each, n.Fault) and each.kind == kind for each in faults):
-                cell.result = Round(Outcome.UNSUPPORTED)
-            else:
-                rest.append(cell)
-        self._waiting[:0] = [rest] if rest and rest != batch else []
-        return rest != batch
-
-    def _repeat_undecided(self, cells: Batch, result: TrialResult) -> bool:
-        """Repeat what a thin history or a busy host has left open. Return whether that is all."""
-        undecided = [each for each in cells if each.result.outcome is Outcome.INCONCLUSIVE]
-        for cell in undecided:
-            cell.attempts += 1
-        may_help = result.is_vacuous or result.is_overloaded or result.violations
-        if not (undecided and may_help) or any(each.attempts >= _ATTEMPTS for each in undecided):
-            return False
-        for cell in undecided if result.is_vacuous else ():
-            cell.trial = cell.trial if cell.trial.base.is_counted else with_more_load(cell.trial)
-        self._waiting.append(undecided)
+    def _run_next(self, is_wanted: Callable[[Cell], bool]) -> bool:
+        runner, schedules = self._runner, self._schedules
+        with schedules.lock:
+            is_spent = schedules.order.generated == runner.budget.schedules
+            if is_spent or not runner.may_search():
+                return False
+            if (taken := self._queue.take(is_wanted)) is None:
+                return False
+            schedules.order.count_opening(1)
+        batch, trial = taken
+        result = runner.search(self._triage.without_invalid_checks(trial))
+        with schedules.lock:
+            if (reached := self._queue.finish(batch, result)) is None:
+                schedules.order.count_opening(-1)
+        if reached is None:
+            self._record_replaced(trial, result)
+        elif result.verdict != NOT_STARTED and (result.violations or not runner.is_satisfied):
+            self._estimate_schedules(batch, result)
+            self._triage.submit(reached, runner.record_schedule(reached, result))
         return True
 
-    def _continue_with(self, rest: Batch) -> None:
-        """Where one episode has failed, more tend to, and each waits for the bound of a check."""
-        parts = (
-            [rest[::2], rest[1::2]] if self._is_real and len(rest) >= _SMALLEST_SPLIT else [rest]
-        )
-        self._waiting[:0] = filter(None, parts)
+    def _record_replaced(self, trial: Trial, result: TrialResult) -> None:
+        """Count a run that is no schedule, because another one replaces it or it was optional."""
+        is_probe = result.verdict == "skipped"
+        if is_probe:
+            self._schedules.give_up_on(result.unsupported_fault, result.reason)
+        purpose = RunPurpose.CALIBRATION if is_probe else RunPurpose.REPLAY
+        self._runner.record(trial, result, purpose)
+        if result.is_overloaded:
+            self._runner.unresolved.add("repeated", trial, result.reason, result.folder)
 
-    def _measure(self, cells: Batch, result: TrialResult) -> None:
-        self._spent += result.seconds
-        self._planned += sum(each.planned_seconds for each in cells)
-        self.matrix.pace = max(self._spent / self._planned, 1.0 if self._is_real else 0.0)
-
-
-def _joined(cells: Batch) -> Trial:
-    return replace(
-        cells[-1].trial, earlier=tuple(e.trial for e in cells[:-1]), seed=cells[0].trial.seed
-    )
-
-
-def _using_its_plan(base: BaseScenario) -> BaseScenario:
-    """Name a plan's services instead of copying them, so that a fix there reaches its findings."""
-    if not any(isinstance(each, n.Service) for each in base.declarations):
-        return base
-    own = LibraryUse(base.plan, None, frozenset(), is_required=True)
-    return replace(base, uses=(*base.uses, own), declarations=())
-
-
-def _without_idle_waits(base: BaseScenario) -> BaseScenario:
-    """Drop each wait after the load that precedes only checks with a bound of their own."""
-    steps = list(base.steps)
-    for index in range(len(steps) - 1, base.target_index, -1):
-        if isinstance(step := steps[index], n.Wait):
-            del steps[index]
-        elif not isinstance(step, n.Eventually) and not (
-            isinstance(step, n.Node) and is_cross_service_check(step)
-        ):
-            break
-    return replace(base, steps=tuple(steps))
+    def _estimate_schedules(self, batch: Batch, result: TrialResult) -> None:
+        """The first cluster that passes shows how long a random schedule will take."""
+        budget = self._runner.budget
+        is_known = budget.deterministic or budget.slowest
+        if is_known or result.verdict != "passed" or batch[0].episode.is_late:
+            return
+        shared = result.rounds[-2].end - result.rounds[0].end if result.rounds[1:] else 0
+        budget.record(max(result.seconds - shared, 0) + _USUAL_WINDOW)

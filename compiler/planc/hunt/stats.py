@@ -68,6 +68,19 @@ class HuntStats:
     build_failure: str = ""
     """The message and the output of a failed build, which ends the hunt."""
 
+    is_strict: bool = False
+    """Whether advisories fail the hunt."""
+
+    @property
+    def gate_failures(self) -> list[Finding]:
+        """The entries of `findings` that make the hunt fail."""
+        return [
+            each
+            for each in self.findings
+            if not each.known_bug
+            and (each.advisory is None or (self.is_strict and not each.advisory.accepted))
+        ]
+
     @property
     def runs(self) -> int:
         return self.verdicts.total()

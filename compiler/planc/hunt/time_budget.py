@@ -30,6 +30,11 @@ class Budget:
     deterministic: bool = True
     _durations: deque[float] = field(default_factory=lambda: deque(maxlen=20))
 
+    @property
+    def is_reproducible(self) -> bool:
+        """Whether the seed alone must decide which incidents and schedules run."""
+        return self.deterministic or self.schedules is not None
+
     def record(self, seconds: float) -> None:
         """Record the duration of a schedule that has ended by itself."""
         self._durations.append(seconds)

@@ -11,7 +11,7 @@ from pathlib import Path, PurePosixPath
 
 from planc.hunt.failover_measurement import Failover, measure_failover
 from planc.hunt.fault_model import DOWN_KINDS
-from planc.hunt.opening_rounds import Round, read_rounds, undecided_in_rounds
+from planc.hunt.opening_rounds import Outcome, Round, read_rounds, undecided_in_rounds
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.trial import PlanFile, Trial
@@ -137,6 +137,12 @@ class TrialResult:
     """Whether a test command could not pass twice without a fault."""
     left_out: tuple[tuple[str, str], ...] = ()
     """The tests of such commands that the run ignored, each with the reason."""
+
+    @property
+    def failed_round(self) -> int:
+        """The index of the episode to which a failure is attributed."""
+        outcomes = [each.outcome for each in self.rounds]
+        return outcomes.index(Outcome.FAILED) if Outcome.FAILED in outcomes else len(outcomes)
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 
 import pytest
@@ -16,10 +15,7 @@ from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.coverage import PointCoverage, overall_statement
 from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
-from planc.hunt.points.stage import PointsStage
-from planc.hunt.points.subjects import subjects_of
-from planc.hunt.points.turns import PointsTurns
-from planc.hunt.search import Search, Stage
+from planc.hunt.search import Part, Search
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import exit_status
 from planc.hunt.time_budget import Budget
@@ -79,7 +75,7 @@ def crash(point: int, outcome: Outcome = Outcome.NOT_TRIED) -> PointTrial:
     return PointTrial(point=point, kind="crash", moment="before", target="db", outcome=outcome)
 
 
-def hunt(executor: Executor, *stages: Stage) -> HuntStats:
+def hunt(executor: Executor, *stages: Part) -> HuntStats:
     project = Project.find()
     bases, store = (
         load_base_scenarios(project, ["plans/shop.plan"]),
@@ -88,7 +84,7 @@ def hunt(executor: Executor, *stages: Stage) -> HuntStats:
     search = Search(
         bases, executor, store, 1, None, (), Budget(), UnresolvedSchedules(Path("kept")), stages
     )
-    return search.run(1, lambda _: None, lambda _: None)
+    return search.run(1)
 
 
 def outcomes(stats: HuntStats) -> list[str]:
@@ -96,7 +92,7 @@ def outcomes(stats: HuntStats) -> list[str]:
 
 
 def test_a_failure_that_no_new_cluster_repeats_keeps_its_logs_and_earlier_trials() -> None:
-    stats = hunt(Executor(lambda batch: batch[-1].point == 1, lambda _: False), Stage.POINTS)
+    stats = hunt(Executor(lambda batch: batch[-1].point == 1, lambda _: False), Part.POINTS)
     assert outcomes(stats) == ["passed", "failed", "passed"]
     [finding] = stats.findings
     assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, True, False]
@@ -106,7 +102,7 @@ def test_a_failure_that_no_new_cluster_repeats_keeps_its_logs_and_earlier_trials
 def test_a_failure_that_only_a_shortened_wait_causes_is_no_finding() -> None:
     executor = Executor(lambda batch: not batch[-1].is_patient, lambda _: False)
     executor.is_hasty = True
-    stats = hunt(executor, Stage.POINTS)
+    stats = hunt(executor, Part.POINTS)
     assert (outcomes(stats), exit_status(stats)) == (["passed"] * 3, 0)
 
 
@@ -114,7 +110,7 @@ def test_a_finding_keeps_only_the_earlier_faults_that_it_needs() -> None:
     def alone(text: str) -> bool:
         return 'writes "a"' in text and 'writes "c"' in text
 
-    [finding] = hunt(Executor(lambda batch: len(batch) == 3, alone), Stage.POINTS).findings
+    [finding] = hunt(Executor(lambda batch: len(batch) == 3, alone), Part.POINTS).findings
     assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, False, True]
     assert "run customers for 2s" not in finding.plan.text
 
@@ -123,7 +119,7 @@ def test_a_late_violation_is_blamed_on_the_trial_that_caused_it() -> None:
     def fails(batch: list[PointTrial]) -> bool:
         return batch[0].point == 0 and (batch[0].is_patient or len(batch) == 3)
 
-    stats = hunt(Executor(fails, lambda text: 'writes "a"' in text), Stage.POINTS)
+    stats = hunt(Executor(fails, lambda text: 'writes "a"' in text), Part.POINTS)
     assert outcomes(stats) == ["failed", "passed", "passed"]
 
 
@@ -134,19 +130,8 @@ def test_damage_that_only_the_next_crash_reveals_is_found_with_a_second_crash() 
     def alone(text: str) -> bool:
         return "crash db for 50ms" in text.partition('writes "a"')[2]
 
-    stats = hunt(Executor(fails, alone), Stage.POINTS)
+    stats = hunt(Executor(fails, alone), Part.POINTS)
     assert (outcomes(stats), len(stats.findings)) == (["failed", "passed", "passed"], 1)
-
-
-def test_the_failure_of_a_schedule_waits_while_a_point_may_explain_it() -> None:
-    [base] = load_base_scenarios(Project.find(), ["plans/shop.plan"])
-    run = partial(Executor(lambda _: False, lambda _: False).run, finding=None, cancel=None)
-    stage = PointsStage(subjects_of([base], ())[:1], run, 1, None, UnresolvedSchedules())
-    turns, failure = PointsTurns(stage, None, Budget(), None), (Trial(base, (), 1, 1), FAILED)
-
-    assert (turns.hold(failure), turns.release(is_ending=False)) == (True, [])
-    assert turns.explore() == (True, None)
-    assert turns.release(is_ending=False) == [failure]
 
 
 def test_an_indeterminate_power_cut_is_no_pass() -> None:

@@ -14,7 +14,9 @@ from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from random import Random
+from typing import Protocol
 
+from planc.hunt.corpus_progress import Progress
 from planc.hunt.points.cases import Case, Recipe
 from planc.hunt.points.coverage import HUNT_ENDED, PointCoverage, describe_trial
 from planc.hunt.points.job import Job
@@ -53,6 +55,14 @@ _LOOP_COST, _FIRST_START_COST = 4, 2
 Failure = tuple[Trial, TrialResult]
 
 
+class Submit(Protocol):
+    """See `Triage.submit`."""
+
+    def __call__(
+        self, trial: Trial, result: TrialResult, *, is_schedule: bool, confirm: bool
+    ) -> None: ...
+
+
 class PointsStage:
     """A queue of subjects. They take turns, but stock servers wait for all others."""
 
@@ -63,7 +73,15 @@ class PointsStage:
         seed: int,
         planted_bug: str | None,
         unresolved: UnresolvedSchedules,
+        *,
+        replay: Callable[[Trial], TrialResult],
+        submit: Submit,
+        progress: Progress,
     ) -> None:
+        """`run` looks for a new failure, so `--first` ends it. `replay` repeats or reduces one."""
+        self._replay = replay
+        self._submit = submit
+        self._progress = progress
         self._run = run
         self._planted_bug = planted_bug
         self._unresolved = unresolved
@@ -81,10 +99,6 @@ class PointsStage:
         while self._waiting:
             self._waiting.pop().coverage.obstacle = obstacle
 
-    @property
-    def is_active(self) -> bool:
-        return bool(self._active)
-
     def has_jobs(self, wanted: Callable[[Subject], bool]) -> bool:
         with self._lock:
             return any(wanted(each.subject) for each in (*self._waiting, *self._active))
@@ -98,8 +112,19 @@ class PointsStage:
                 self._active.append(job)
             return job
 
-    def explore(self, job: Job, seconds: float) -> Failure | None:
+    def reduce_next(self, *, is_urgent: bool) -> bool:
+        """Reduce a failure if it is its turn, and return whether it was.
+
+        It is urgent if the hunt is ending, or if no trial can start.
+        """
+        return False
+
+    def explore(self, job: Job, seconds: float) -> None:
         """Give a subject one cluster. `seconds` remain for the whole stage."""
+        if (failure := self._explore(job, seconds)) is not None:
+            self._submit(*failure, is_schedule=False, confirm=True)
+
+    def _explore(self, job: Job, seconds: float) -> Failure | None:
         try:
             if not job.needs_loop:
                 return self._try_alone(job)

@@ -1,0 +1,30 @@
+"""The failures of a hunt that break no promise of the plan, and that a team may accept."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc.hunt.trial import Trial
+from planc.hunt.trial_result import TrialResult, TrialViolation
+
+
+@dataclass(frozen=True)
+class Advisory:
+    name: str
+    description: str
+    accepted: str = ""
+    """The reason with which a plan accepts it."""
+
+    @property
+    def accept_line(self) -> str:
+        return f'allow {self.name} "REASON"'
+
+
+def advisory_of(trial: Trial, result: TrialResult, violation: TrialViolation) -> Advisory | None:
+    """Return None if a failure breaks a promise of the plan."""
+    return None
+
+
+def accepted_advisory(trial: Trial) -> Advisory | None:
+    """Return the accepted advisory that every failure of a trial would be."""
+    return None
