@@ -34,5 +34,7 @@ KINDS_BY_NAME = {
 """The kinds by the names that plans and planc.yaml use."""
 SERVES_AGAIN = "serves-again"
 """The tag of a scenario whose requests must all work again after its faults."""
+IN_ROUNDS = "in-rounds"
+"""The tag of a scenario in which each `heal` ends a round of faults and checks."""
 DELAYS = "delays"
 """The name for all of `DELAY_KINDS` in `tolerates`."""

@@ -9,7 +9,7 @@ from enum import Enum
 from pathlib import PurePosixPath
 
 from planc.hunt.fault_model import DOWN_KINDS
-from planc.hunt.trial import PlanFile
+from planc.hunt.trial import PlanFile, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
@@ -40,6 +40,11 @@ class Round:
     recovery: float = 0.0
     end: float = 0.0
     """Seconds since the scenario began."""
+
+
+def is_in_rounds(trial: Trial) -> bool:
+    """Return whether a trial's plan has the tag `in-rounds`, and a `heal` after each round."""
+    return trial.episode is not None or bool(trial.earlier)
 
 
 def round_ends(plan: PlanFile) -> list[int]:
