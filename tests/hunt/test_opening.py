@@ -126,7 +126,7 @@ def test_a_failure_hides_no_other_and_is_examined_after_the_opening():
     assert (len(stats.findings), stats.duplicates) == (3, 1)
     for each in stats.findings:
         assert f'scenario "x when {place(each.trial)}"' in each.plan.text
-        assert not re.search(r"(?m)^ *(allow|seed|heal)", each.plan.text)
+        assert not re.search(r"(?m)^ *(allow|seed)", each.plan.text)
 
 
 def test_an_incomplete_opening_prevents_status_0_and_says_what_it_needs():

@@ -146,7 +146,9 @@ class FindingStore:
         # On real servers, a seed adds nothing to an episode, which has no random choice.
         is_pinned = self._backend == "sim" or trial.episode is None
         allowed = [("fixed-seed", "this seed reproduces the failure")] if is_pinned else []
-        saved = replace(trial, must_serve=violation.kind is ResultKind.NOT_SERVING)
+        saved = replace(
+            trial, must_serve=trial.must_serve or violation.kind is ResultKind.NOT_SERVING
+        )
         title = title_of(trial, violation)
         printed = partial(
             print_plan, saved, comments, title=title, catches=catches, is_pinned=is_pinned

@@ -10,6 +10,7 @@ from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.opening import hurried
+from planc.hunt.opening_rounds import is_in_rounds
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import FaultScript, PlanFile, Trial
@@ -17,7 +18,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
-from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.hunt_faults import IN_ROUNDS, SERVES_AGAIN
 from planc_vocabulary.rolled_back import FLUSH
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
@@ -86,7 +87,9 @@ class _PlanPrinter:
             yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
-        body += [f"tags {SERVES_AGAIN}"] if trial.must_serve or base.suites else []
+        tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []
+        tags += [IN_ROUNDS] if is_in_rounds(trial) else []
+        body += [f"tags {', '.join(tags)}"] if tags else []
         body += [*map(text, base.settings)]
         body += [f"seed {trial.seed}", f"simulator {trial.simulator}"] if is_pinned else []
         body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []
@@ -102,13 +105,15 @@ class _PlanPrinter:
             body += [f"repeat {_ITERATIONS} times {{"] if step is loop_start else []
             body += self._step(step)
         body += ["}"] if loop_start else []
-        body += ["heal"] if trial.reports_rounds else []
+        body += ["heal"] if is_in_rounds(trial) else []
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f'scenario "{title}" {{', *(f"  {line}" for line in body), "}", "")
 
     def _grouped(self, steps: Sequence[Step]) -> Iterator[Step]:
         """The last checks take their whole bound, so they stay as concurrent as in the plan."""
-        concurrent = () if self._trial.exploration else self._trial.base.concurrent_checks
+        # Rounds and explorations watch their checks side by side anyway.
+        is_watched = self._trial.exploration is not None or is_in_rounds(self._trial)
+        concurrent = () if is_watched else self._trial.base.concurrent_checks
         for is_concurrent, group in groupby(
             steps, lambda e: getattr(e, "span", None) in concurrent
         ):
@@ -122,7 +127,7 @@ class _PlanPrinter:
             yield "repeat 1 times {"
             yield from self._round(each)
             yield from (*(line for step in checks for line in self._step(step)), "}")
-            yield "heal" if self._trial.reports_rounds else ""
+            yield "heal"
 
     def _round(self, trial: Trial) -> Iterator[str]:
         load, episode = trial.base.target_load, trial.episode
