@@ -65,7 +65,7 @@ def short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
     ("host", "runs"),
     [
         (Host(cpu=0.16), 5),
-        (Host(cpu=0.5), 1),
+        (Host(cpu=0.5), 2),
         (Host(cpu=0.1, other=0.9), 1),
         (Host(cpu=0.01, memory=2 * GIB), 2),
     ],
@@ -85,31 +85,36 @@ def test_one_trial_at_a_point_runs_beside_a_schedule_on_a_busy_host() -> None:
         assert not host.start(admission, stack, priority=Priority.POINTS)
 
 
-def test_a_saturation_lowers_the_number_of_runs() -> None:
+@pytest.mark.parametrize(("is_overloaded", "runs"), [(False, 4), (True, 3)])
+def test_an_observed_overload_lowers_the_number_of_runs(is_overloaded: bool, runs: int) -> None:
     host = Host(cpu=0.2)
     admission = Admission(host.read)
     with ExitStack() as stack:
-        assert host.fill(admission, stack) == 4
-        host.other = 1.0
-        for _ in range(100):
-            admission.sample()
-    host.other = 0.0
+
+        def start() -> TrialResult:
+            host.runs += 1
+            assert host.fill(admission, stack) == 4
+            return TrialResult("inconclusive", is_overloaded=is_overloaded)
+
+        admission.run(start, lambda: False, alone=False, may_repeat=False)
+    host.runs = 0
     with ExitStack() as stack:
-        assert host.fill(admission, stack) == 3
+        assert host.fill(admission, stack) == runs
 
 
 @pytest.mark.parametrize("by_load", [True, False])
-def test_a_replay_shares_the_host_with_no_other_run(by_load: bool) -> None:
-    host = Host(cpu=0.01)
+@pytest.mark.parametrize(("cpu", "shares"), [(0.01, True), (0.5, False)])
+def test_a_replay_shares_only_a_host_that_is_mostly_idle(by_load, cpu, shares) -> None:
+    host = Host(cpu=cpu)
     admission = Admission(host.read, by_load=by_load)
     for first, second in ((False, True), (True, False), (True, True)):
         with ExitStack() as stack:
             assert host.start(admission, stack, alone=first)
-            assert host.start(admission, stack, alone=second) is None
+            assert bool(host.start(admission, stack, alone=second)) == shares
 
 
 def test_no_run_overtakes_a_waiting_replay() -> None:
-    host, waits, done = Host(cpu=0.01), threading.Event(), threading.Event()
+    host, waits, done = Host(cpu=0.5), threading.Event(), threading.Event()
     admission = Admission(host.read, by_load=False)
 
     def replay() -> None:
@@ -156,7 +161,8 @@ def test_saturation_neither_causes_nor_hides_a_failure(
     def start() -> TrialResult:
         with ExitStack() as stack:
             is_first = len(pending) == len(results)
-            assert bool(host.start(admission, stack)) == is_first
+            if is_first:
+                assert host.start(admission, stack)
             admission.sample()
         return pending.pop(0)
 

@@ -1,8 +1,8 @@
 """Admission control for the runs of `planc hunt` on real servers.
 
 A cluster mostly waits for timers, so a host can run more clusters than it has cores. Another run
-starts only while the measured idle time leaves room for it. A run that must be alone waits for
-the others to end, and keeps new ones from starting.
+starts only while the host has idle time. A run that depends on timing asks to be `alone`: it
+shares the host only with runs that leave it mostly idle.
 """
 
 from __future__ import annotations
@@ -22,25 +22,26 @@ from planc_vocabulary.system_calls.resources import usable_cpus
 
 PERIOD = 0.25
 """Seconds between two readings."""
-SPACING = 1.5
+SPACING = 0.75
 """Seconds between two admissions, so that the readings include the load of the previous run."""
-_WINDOW = 4.0
+_WINDOW = 2.0
 """The seconds over which the load is averaged."""
-_MAX_BUSY = 0.85
-"""The highest share of the CPUs that the host is expected to use after an admission."""
+_MAX_BUSY, _MAX_BUSY_BESIDE_ALONE = 0.75, 0.35
+"""The share of the CPUs in use above which no further run starts. The load of one run says little
+about that of the next, because a cluster's start takes far more than its waits."""
 _SATURATED = 0.95
 _MAX_SATURATED_SHARE = 0.25
 """The share of a run's readings in which the CPUs may be saturated."""
 _RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
-"""The number of unsaturated runs, or their length, after which one more may execute at once."""
+"""The number of runs, or their length, after which an overloaded host gets one more at once."""
 _MEMORY_RESERVE = 256 << 20
-_RUNS_PER_CORE = 3
+_RUNS_PER_CORE = 4
 _SEPARATE_CLUSTERS = ("local", "docker")
 """The backends that start a separate cluster on this host for each run."""
 
 
 class Priority(IntEnum):
-    """One run of each priority but the last executes whatever the load is."""
+    """One run of each priority executes at any load, but none of the last during the opening."""
 
     OPENING = 0
     CONFIRMATION = 1
@@ -58,6 +59,8 @@ class Slot:
     """The largest number of runs that executed at once during this one."""
     readings: int = 0
     saturated_readings: int = 0
+    is_overloaded: bool = False
+    """Whether the run has observed that a lack of CPU time may explain its result."""
 
     @property
     def saturated(self) -> bool:
@@ -78,7 +81,7 @@ class Admission:
         self._last_admission = self._readings[0]
         self._memory_without_runs = self._readings[0].memory
         self._limit = math.inf
-        """The number of concurrent runs. It falls after a saturation and then recovers slowly."""
+        """The number of concurrent runs. It falls after an overload and then recovers slowly."""
 
     @contextmanager
     def slot(
@@ -93,9 +96,9 @@ class Admission:
                 for slots in (self._waiting, self._running):
                     if slot in slots:
                         slots.remove(slot)
-                if slot.peak > 1 and slot.saturated:
+                if slot.peak > 1 and slot.is_overloaded:
                     self._limit = min(self._limit, slot.peak - 1)
-                elif slot.readings and not slot.saturated:
+                elif slot.readings and not slot.is_overloaded:
                     seconds = slot.readings * PERIOD
                     self._limit += max(1 / _RUNS_TO_RECOVER, seconds / _SECONDS_TO_RECOVER)
                 self._changed.notify_all()
@@ -115,13 +118,14 @@ class Admission:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
+            slot.is_overloaded = result.is_overloaded
         is_crowded = may_repeat and slot.peak > 1 and (slot.saturated or result.is_overloaded)
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
         is_certain |= trusts_pass and result.verdict == "passed"
         if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):
             return result
-        repeated = self.run(start, cancelled, alone=True)
+        repeated = self.run(start, cancelled, alone=True, may_repeat=False)
         is_finished = repeated.verdict not in ("interrupted", NOT_STARTED)
         if repeated.violations or (is_finished and not result.violations):
             return repeated
@@ -171,26 +175,30 @@ class Admission:
         self._changed.notify_all()
 
     def _is_entitled(self, slot: Slot) -> bool:
-        if slot.priority is Priority.POINTS and any(each.alone for each in self._waiting):
+        others = [each for each in (*self._running, *self._waiting) if each is not slot]
+        if slot.alone or (slot.priority >= Priority.POINTS and any(e.alone for e in others)):
             return False
-        return slot.priority not in {Priority.NORMAL, *(each.priority for each in self._running)}
+        if slot.priority is Priority.NORMAL and any(e.priority is Priority.OPENING for e in others):
+            return False
+        return all(each.priority is not slot.priority for each in self._running)
 
     def _has_room(self, slot: Slot) -> bool:
         running, now = len(self._running), self._readings[-1]
         if not running:
             return True
-        if slot.alone or self._running[0].alone:
+        needs_calm = slot.alone or any(each.alone for each in self._running)
+        if not needs_calm and not self._by_load:
+            return True
+        memory_per_run = max(0.0, self._memory_without_runs - now.memory) / running
+        if now.memory < _MEMORY_RESERVE + 2 * memory_per_run:
             return False
-        if not self._by_load or self._is_entitled(slot):
+        if not needs_calm and self._is_entitled(slot):
             return True
         if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
             return False
-        # The load of other programs counts as the runs' own, which errs towards fewer runs.
         recent = next(each for each in self._readings if now.time - each.time <= SPACING)
         busy = max(_busy_share(self._readings[0], now), _busy_share(recent, now))
-        memory_per_run = max(0.0, self._memory_without_runs - now.memory) / running
-        has_memory = now.memory >= _MEMORY_RESERVE + 2 * memory_per_run
-        return has_memory and busy * (running + 1) / running <= _MAX_BUSY
+        return busy <= (_MAX_BUSY_BESIDE_ALONE if needs_calm else _MAX_BUSY)
 
 
 def default_workers(backend: str) -> int:

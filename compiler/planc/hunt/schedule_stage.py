@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Sequence
+from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
@@ -56,11 +57,8 @@ class ScheduleStage:
         if trial is None:
             return None
         result = self._run(trial)
-        if result.is_vacuous and not trial.base.is_counted and runner.may_search(result.seconds):
-            longer = with_more_load(trial)
-            if (repeated := self._run(longer)).verdict != NOT_STARTED:
-                runner.record(trial, result, RunPurpose.REPLAY)
-                trial, result = longer, repeated
+        if result.is_vacuous and not trial.base.is_counted:
+            trial, result = self._repeat_with_more_load(trial, result)
         if result.verdict == NOT_STARTED:
             return None
         if runner.is_satisfied and result.verdict == "interrupted":
@@ -77,6 +75,14 @@ class ScheduleStage:
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
             runner.budget.record(result.seconds / (1 + len(trial.earlier)))
         return trial, runner.record_schedule(trial, result)
+
+    def _repeat_with_more_load(self, trial: Trial, thin: TrialResult) -> tuple[Trial, TrialResult]:
+        longer = with_more_load(trial)
+        if (repeated := self._runner.search(longer, thin.seconds)).verdict == NOT_STARTED:
+            reason = "its history was too short for a check, and there was no time to repeat it"
+            return trial, replace(thin, verdict="interrupted", reason=reason)
+        self._runner.record(trial, thin, RunPurpose.REPLAY)
+        return longer, repeated
 
     def _run(self, trial: Trial) -> TrialResult:
         return self._runner.search(trial, self._runner.budget.slowest * (1 + len(trial.earlier)))

@@ -66,6 +66,8 @@ class TrialRunner:
 
     def search(self, trial: Trial, seconds: float = 0.0) -> TrialResult:
         """Run a trial that looks for a new failure, unless its seconds no longer fit."""
+        if not self.may_search(seconds):
+            return TrialResult(NOT_STARTED)
         try:
             return self._run(trial, None, self.may_search, seconds)
         except InvalidTrialError as error:
