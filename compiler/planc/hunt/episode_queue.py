@@ -167,6 +167,7 @@ class EpisodeQueue:
         undecided = [each for each in cells if each.result.outcome is Outcome.INCONCLUSIVE]
         for cell in undecided:
             cell.attempts += 1
+            cell.was_host_busy = result.is_overloaded
         may_help = result.is_vacuous or result.is_overloaded or result.violations
         if not (undecided and may_help) or any(each.attempts >= _ATTEMPTS for each in undecided):
             return False

@@ -69,9 +69,10 @@ class ScheduleStage:
             return trial, result
         if result.violations:
             trial = until_last_fault(trial, result)
-        earlier = "passed" if result.violations else result.verdict
+        verdict = "passed" if result.violations else result.verdict
+        earlier = TrialResult(verdict, reason=result.reason, is_overloaded=result.is_overloaded)
         for _ in trial.earlier:
-            runner.record(trial, TrialResult(earlier, reason=result.reason), RunPurpose.SCHEDULE)
+            runner.record(trial, earlier, RunPurpose.SCHEDULE)
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
             runner.budget.record(result.seconds / (1 + len(trial.earlier)))
         return trial, runner.record_schedule(trial, result)
