@@ -17,7 +17,7 @@ from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import Episode, Trial
 from planc.syntax import nodes as n
 from planc.vocabulary import incidents
-from planc.vocabulary.incidents import Blow, Incident, Victim
+from planc.vocabulary.incidents import Incident, IncidentFault, Victim
 from planc_vocabulary.hunt_faults import INCIDENT_KINDS
 
 _LEAD, _TAIL = 1000, 1000
@@ -39,20 +39,20 @@ _MAX_NODES, _MAX_CHILDREN = 3, 8
 
 def episodes(base: BaseScenario, unsupported: Collection[str], backend: str) -> Iterator[Trial]:
     """Yield a trial without a seed for each episode, in the order in which they should run."""
-    models = sorted((e for e in base.fault_models if e.nodes), key=lambda each: each.is_stock)
+    # The restart of a dependency finds more bugs than that of its callers.
+    models = sorted((e for e in base.fault_models if e.nodes), key=lambda each: each.is_called)
     order = [*incidents.OPENING, *incidents.LONG_INCIDENTS]
     if base.suites and not base.operations:
-        # Each round takes as long as the tests do, so the most common bug comes first. Only the
-        # clients of planc can hang up.
+        # Only the clients of planc can hang up.
         order = [each for each in order if each.victim is not Victim.CALLED]
-        order.sort(key=lambda each: each is not incidents.RESTART)
-        models.sort(key=lambda each: each.is_called)
     for incident in order:
         has_more_loads = incident.is_idle or incident.repeats > 1
-        is_possible = is_repeatable(base) or not has_more_loads
-        is_possible &= backend in _WITH_DESCRIPTORS or not incident.watches_leaks
-        for model in models if is_possible else ():
-            yield from _Staging(base, incident, model, unsupported).trials()
+        if has_more_loads and not is_repeatable(base):
+            continue
+        if incident.watches_leaks and backend not in _WITH_DESCRIPTORS:
+            continue
+        for model in models:
+            yield from _EpisodeBuilder(base, incident, model, unsupported).trials()
 
 
 def hurried(trial: Trial) -> Trial:
@@ -72,7 +72,11 @@ def suspects(failed: Trial) -> Iterator[Trial]:
         yield failed
         return
     alone = _with_time_to_stop(replace(failed, earlier=()))
-    if alone.episode and alone.episode.incident is incidents.STALL and is_repeatable(alone.base):
+    if (
+        alone.episode
+        and alone.episode.incident.faults[0].outlasts_timeout
+        and is_repeatable(alone.base)
+    ):
         # A shorter stall makes a quicker test, which fewer other bugs can fail.
         brief = tuple(replace(each, duration=_SHORT_STALL) for each in alone.schedule)
         yield replace(alone, schedule=brief, load_duration=expected_end(brief) + _TAIL)
@@ -81,7 +85,7 @@ def suspects(failed: Trial) -> Iterator[Trial]:
         (episode := alone.episode)
         and episode.repeats == 1
         and is_repeatable(alone.base)
-        and not episode.incident.blows[0].outlasts_load
+        and not episode.incident.faults[0].outlasts_load
     ):
         # A race needs several chances, and a pool may lose one connection each time.
         yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
@@ -116,7 +120,7 @@ def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
 
 
 @dataclass(frozen=True)
-class _Staging:
+class _EpisodeBuilder:
     """Turns an incident into the faults and statements that a cluster's fault model allows."""
 
     base: BaseScenario
@@ -133,18 +137,25 @@ class _Staging:
 
     @property
     def _callers(self) -> list[FaultModel]:
+        return self._callers_of(self.victim)
+
+    def _callers_of(self, callee: FaultModel) -> list[FaultModel]:
         """Without `depends on`, a cluster that no workload calls serves those that one does."""
-        models, victim = self.base.fault_models, self.victim
+        models = self.base.fault_models
         if self.base.is_stack:
-            return [each for each in models if victim.cluster in each.dependencies]
-        return [each for each in models if each.is_called and not victim.is_called]
+            return [each for each in models if callee.cluster in each.dependencies]
+        return [each for each in models if each.is_called and not callee.is_called]
 
     def _applies(self) -> bool:
         victim = self.victim
+        is_own = not victim.is_stock and is_repeatable(self.base)
+        has_dependency = any(victim in self._callers_of(each) for each in self.base.fault_models)
+        has_equals = len(victim.nodes) > 1 and not victim.has_leader
         return {
             Victim.ANY: True,
             Victim.DEPENDENCY: bool(self._callers) and victim.may_listen,
-            Victim.OWN: not victim.is_stock and is_repeatable(self.base),
+            Victim.OWN: is_own,
+            Victim.REPLICA: is_own and (has_dependency or has_equals),
             Victim.CALLED: victim.is_called,
             Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,
         }[self.incident.victim]
@@ -154,21 +165,22 @@ class _Staging:
     def _schedule(self, node: str) -> Schedule:
         """Return nothing unless the model allows every fault that the incident depends on."""
         schedule: Schedule = ()
-        if self.incident is incidents.NAME_MOVES:
-            return self._move_name(node)
-        for blow in self.incident.blows:
-            models = self._callers if blow.hits_callers else [self.victim]
-            faults = tuple(filter(None, (self._fault(blow, each, node) for each in models)))
-            if not faults and blow is not incidents.RESET.blows[0]:
+        for fault in self.incident.faults:
+            if "move_name" in fault.kinds:
+                entries = self._move_name(fault, node)
+            else:
+                models = self._callers if fault.hits_callers else [self.victim]
+                entries = tuple(filter(None, (self._scheduled(fault, e, node) for e in models)))
+            if not (entries or fault.is_optional):
                 return ()
-            schedule += faults
+            schedule += entries
         return schedule
 
-    def _move_name(self, node: str) -> Schedule:
+    def _move_name(self, fault: IncidentFault, node: str) -> Schedule:
         """Only equal nodes can replace each other. A name that follows a role moves by itself."""
         model = self.victim
         can_stop = "restart" in model.usable_kinds and model.max_down and model.nodes[1:]
-        is_allowed = self._fault(self.incident.blows[0], model, node) and can_stop
+        is_allowed = self._scheduled(fault, model, node) and can_stop
         if model.roles or not (is_allowed and model.movable_names):
             return ()
         alias, index = model.movable_names[0]
@@ -180,58 +192,64 @@ class _Staging:
         )
         return tuple(ScheduledFault(_LEAD, 0, (each,)) for each in faults)
 
-    def _fault(self, blow: Blow, model: FaultModel, node: str) -> ScheduledFault | None:
+    def _scheduled(
+        self, fault: IncidentFault, model: FaultModel, node: str
+    ) -> ScheduledFault | None:
         # A service that is slow to stop would not be away before the load ends.
-        for kind in sorted(blow.kinds, key=lambda each: model.is_stock or each != "crash"):
+        for kind in sorted(fault.kinds, key=lambda each: model.is_stock or each != "crash"):
             # An unclaimed fault is tried for its own sake, and never replaces another.
-            widened = model.with_kind(kind) if len(blow.kinds) == 1 else model
+            widened = model.with_kind(kind) if len(fault.kinds) == 1 else model
             extras = (model.tolerated.kinds & INCIDENT_KINDS) | model.unclaimed_in_incidents
             if kind in self.unsupported or kind not in widened.usable_kinds | extras:
                 continue
-            if (target := self._target(kind, blow, widened, node)) is not None:
+            if (target := self._target(kind, fault, widened, node)) is not None:
                 size = len(model.nodes) if isinstance(target, n.AllOf) else 1
                 return ScheduledFault(
-                    (0 if self.incident.is_idle else _LEAD) + blow.at,
-                    self._length(blow),
-                    (self._statement(kind, blow, target),),
+                    (0 if self.incident.is_idle else _LEAD) + fault.at,
+                    self._length(fault),
+                    (self._statement(kind, fault, target),),
                     nodes_down=size * (kind in DOWN_KINDS),
                 )
         return None
 
-    def _target(self, kind: str, blow: Blow, model: FaultModel, node: str) -> n.Expr | None:
+    def _target(
+        self, kind: str, fault: IncidentFault, model: FaultModel, node: str
+    ) -> n.Expr | None:
         size, cluster = len(model.nodes), name(model.cluster)
         everything = n.AllOf(GENERATED, cluster) if size > 1 else name(model.nodes[0])
         if kind in DOWN_KINDS and not model.max_down:
             return None
-        if blow.hits_callers:
+        if fault.hits_callers:
             # A replica that stays up would hide the bug, unless the plan promises only so much.
             is_limited = model.roles or model.configured_max_down is not None
             return name(model.nodes[0]) if is_limited and model.max_down < size else everything
         match self.incident.victim:
             case Victim.REPLICATED:
                 return call("leader", cluster)
+            case Victim.REPLICA:
+                return name(node)
             case Victim.DEPENDENCY | Victim.CALLED:
                 return None if kind in DOWN_KINDS and model.max_down < size else everything
         is_wide = kind in model.tolerated.cluster_wide and model.max_down >= size
         return everything if is_wide and self.incident.hits_each_node else name(node)
 
-    def _length(self, blow: Blow) -> int:
-        if self.incident is not incidents.STALL:
-            return blow.length
+    def _length(self, fault: IncidentFault) -> int:
+        if not fault.outlasts_timeout:
+            return fault.length
         timeout = max(each.call_timeout for each in self.base.fault_models)
-        return min(max(blow.length, round(timeout + 1) * 1000), _LONGEST_STALL)
+        return min(max(fault.length, round(timeout + 1) * 1000), _LONGEST_STALL)
 
-    def _statement(self, kind: str, blow: Blow, target: n.Expr) -> n.Fault:
+    def _statement(self, kind: str, fault: IncidentFault, target: n.Expr) -> n.Fault:
         cluster = name(self.victim.cluster)
         if kind in ("partition", "partition_one_way"):
             callers = group(*(name(each.cluster) for each in self._callers))
             return n.Fault(GENERATED, kind, (cluster, callers))
-        if blow.delay:
-            return n.Fault(
-                GENERATED, kind, (), n.Links(GENERATED, "of", cluster), duration(blow.delay)
-            )
+        if fault.delay:
+            slowed = target if self.incident.victim is Victim.REPLICA else cluster
+            links = n.Links(GENERATED, "of", slowed)
+            return n.Fault(GENERATED, kind, (), links, duration(fault.delay))
         return n.Fault(
-            GENERATED, kind, (target,), duration=_FOR_GOOD if blow.outlasts_load else None
+            GENERATED, kind, (target,), duration=_FOR_GOOD if fault.outlasts_load else None
         )
 
     # --- the statements around them ---------------------------------------------------------------
@@ -241,24 +259,34 @@ class _Staging:
         is_down = any(each.nodes_down for each in schedule)
         # A node takes an unknown time to start, so the load after it is a `run` of its own.
         tail = _IDLE_TAIL if incident.is_idle else _TAIL // 2 if is_down else _TAIL
+        needs_warm_up = incident.is_idle or incident.repeats_for_children
         episode = Episode(
             incident,
             victim.cluster,
             tuple(self._before()),
             tuple(self._after(is_down=is_down)),
             incident.repeats,
-            incident not in incidents.OPENING or (incident.tests_internals and victim.is_stock),
-            (self._load(_LEAD),) if incident.is_idle or incident is incidents.CHILD_DEATH else (),
+            self._is_late(),
+            (self._load(_LEAD),) if needs_warm_up else (),
         )
-        kinds = incident.blows[-1].kinds
+        kinds = incident.faults[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
         trial = Trial(self.base, schedule, expected_end(schedule) + tail, 0, episode=episode)
         trial = replace(trial, extra_kind=kinds[0] if is_extra else "")
-        is_loop = incident.repeats > 1 or incident is incidents.CHILD_DEATH
+        is_loop = incident.repeats > 1 or incident.repeats_for_children
         return hurried(trial) if is_loop else trial
 
+    def _is_late(self) -> bool:
+        incident, victim = self.incident, self.victim
+        is_lone_server = len(victim.nodes) == 1 and victim.is_called
+        return (
+            incident in incidents.LONG_INCIDENTS
+            or (incident.tests_internals and victim.is_stock)
+            or (incident.tests_takeover and is_lone_server)
+        )
+
     def _before(self) -> Iterator[str]:
-        if self.incident is incidents.CHILD_DEATH:
+        if self.incident.repeats_for_children:
             children = f"children({self.victim.nodes[0]})"
             yield f"when {children} > 0 {{"
             yield f"let child_processes = min({children}, {_MAX_CHILDREN})"
@@ -266,21 +294,23 @@ class _Staging:
 
     def _after(self, *, is_down: bool) -> Iterator[str]:
         incident, victim, node = self.incident, self.victim, self.victim.nodes[0]
-        if incident is incidents.CHILD_DEATH:
+        if incident.repeats_for_children:
             # A server may exit with its child, and leave the restart to its supervisor.
             yield from (
-                f"when not {node}.running {{",
-                f"start {node}",
-                _ready(victim),
-                "}",
+                _block(f"when not {node}.running", f"start {node}", _ready(victim)),
                 "}",
                 "}",
             )
-        if incident is incidents.RESTART and not victim.is_stock:
+        if incident.expects_graceful_stop and not victim.is_stock:
             yield f"expect not {node}.killed"
         if is_down:
-            callers = self._callers if any(each.hits_callers for each in incident.blows) else []
-            yield from map(_ready, (victim, *callers))
+            yield _ready(victim)
+        if incident.starts_callers_alone:
+            # A supervisor would start them again, and the checks of their data need them.
+            callers = (each for model in self._callers for each in model.nodes)
+            yield from (_block(f"when not {each}.running", f"start {each}") for each in callers)
+        if any(each.hits_callers for each in incident.faults):
+            yield from map(_ready, self._callers)
         if (is_down or incident.is_idle) and is_repeatable(self.base):
             yield self._load(_REPLICA_TAIL if victim.roles and len(victim.nodes) > 1 else _TAIL)
         if incident.watches_leaks:
@@ -293,6 +323,10 @@ class _Staging:
         if not load.workloads:
             return f"wait {time}"
         return f"run {', '.join(map(text, load.workloads))} for {time}{rate}"
+
+
+def _block(header: str, *body: str) -> str:
+    return "\n".join((f"{header} {{", *body, "}"))
 
 
 def _ready(model: FaultModel) -> str:

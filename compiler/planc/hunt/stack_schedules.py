@@ -20,6 +20,8 @@ from planc.syntax import nodes as n
 _FAULTS = 5
 _DURATIONS = (1000, 2000, 3000)
 """Milliseconds. The longer ones exceed the timeouts with which services usually call each other."""
+_ABSENCES = (1500, 3000, 6000, 12_000)
+"""Milliseconds for which a node of an own service stalls or is down, to outlast leases."""
 _DELAYS = (100, 300, 1000)
 _OVERLAP_PROBABILITY = 0.4
 _GAPS = (500, 1000, 2000)
@@ -36,7 +38,8 @@ def stack_schedule(random: Random, models: Sequence[FaultModel], window: int) ->
     while any(pools) and len(schedule) < _FAULTS and at < window:
         pool = random.choice([each for each in pools if each])
         fault = pool.pop(random.randrange(len(pool)))
-        length = 0 if fault.kind == "cut" else min(random.choice(_DURATIONS), window - at)
+        lengths = _ABSENCES if _suspends_own_node(fault, models) else _DURATIONS
+        length = 0 if fault.kind == "cut" else min(random.choice(lengths), window - at)
         entry = ScheduledFault(at, length, (fault,), nodes_down=int(fault.kind in DOWN_KINDS))
         if any(each.end >= at and _conflict(each, entry, models) for each in schedule):
             at = end + random.choice(_GAPS)
@@ -48,6 +51,11 @@ def stack_schedule(random: Random, models: Sequence[FaultModel], window: int) ->
         overlaps = length and random.random() < _OVERLAP_PROBABILITY
         at = at + length // 2 if overlaps else end + random.choice(_GAPS)
     return tuple(schedule)
+
+
+def _suspends_own_node(fault: n.Fault, models: Sequence[FaultModel]) -> bool:
+    own = (node for each in models if not each.is_stock for node in each.nodes)
+    return fault.kind in ("pause", "crash") and not words_in(fault.targets).isdisjoint(own)
 
 
 def _conflict(first: ScheduledFault, second: ScheduledFault, models: Sequence[FaultModel]) -> bool:

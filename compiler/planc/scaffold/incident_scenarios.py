@@ -127,7 +127,7 @@ class IncidentScenarios:
         """Callers must get far enough to need their dependency while it is still away."""
         fault, work = library.START_ALONE, self._facts.start_work
         longest = max((work.get(e, 0) for some in self._callers.values() for e in some), default=0)
-        outage, crash = fault.incident.blows
+        outage, crash = fault.incident.faults
         needed = crash.at + 1000 * min(math.ceil(1.5 * longest), _MAX_OUTAGE)
         if needed <= outage.length:
             return {}

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from planc.vocabulary import incidents
 from planc.vocabulary.faults import FAULTS
-from planc.vocabulary.incidents import Blow, Incident, Victim, duration_text
+from planc.vocabulary.incidents import Incident, IncidentFault, Victim, duration_text
 
 PATH = "planc/incidents"
 REPAIR = "restart_if_failed"
@@ -56,7 +56,7 @@ fault {REPAIR}(services, patience) {{
 
 @dataclass(frozen=True)
 class LibraryFault:
-    """An incident as a `fault` block. It has the first kind of each blow."""
+    """An incident as a `fault` block. It has the first kind of each fault."""
 
     name: str
     incident: Incident
@@ -64,40 +64,41 @@ class LibraryFault:
 
     @property
     def kinds(self) -> list[str]:
-        return [each.kinds[0] for each in self.incident.blows]
+        return [each.kinds[0] for each in self.incident.faults]
 
     def lasting(self, milliseconds: int) -> LibraryFault:
-        """Return it with another length of its first blow."""
-        first, *rest = self.incident.blows
-        blows = (replace(first, length=milliseconds), *rest)
-        return replace(self, incident=replace(self.incident, blows=blows))
+        """Return it with another length of its first fault."""
+        first, *rest = self.incident.faults
+        faults = (replace(first, length=milliseconds), *rest)
+        return replace(self, incident=replace(self.incident, faults=faults))
 
     def lines(self, service: str = "service", callers: str = "callers") -> Iterator[str]:
         """The steps follow each other, because a stop can take its whole grace period."""
         is_dependency = self.incident.victim is Victim.DEPENDENCY
         yield f"fault {self.name}({f'{service}, {callers}' if is_dependency else service}) {{"
-        steps = [step for each in self.incident.blows for step in _steps(each, service, callers)]
+        steps = [step for each in self.incident.faults for step in _steps(each, service, callers)]
         now = -_FLOW
         for at, step in sorted(steps, key=lambda each: each[0]):
-            yield from [f"  wait {duration_text(at - now)}"] if at > now else ()
+            if at > now:
+                yield f"  wait {duration_text(at - now)}"
             yield f"  {step}"
             now = at
         yield "}"
 
 
-def _steps(blow: Blow, service: str, callers: str) -> Iterator[tuple[int, str]]:
-    kind, target = blow.kinds[0], callers if blow.hits_callers else service
+def _steps(fault: IncidentFault, service: str, callers: str) -> Iterator[tuple[int, str]]:
+    kind, target = fault.kinds[0], callers if fault.hits_callers else service
     sides = iter((target, callers))
-    slots = {"links": f"links of {target}", "delay": duration_text(blow.delay)}
+    slots = {"links": f"links of {target}", "delay": duration_text(fault.delay)}
     if kind in _STARTS:
-        yield blow.at, _STARTS[kind].format(target=target)
+        yield fault.at, _STARTS[kind].format(target=target)
     else:
         yield (
-            blow.at,
+            fault.at,
             FAULTS[kind].render(lambda e: next(sides) if e == "nodes" else slots.get(e, "")),
         )
-    if blow.length:
-        yield blow.at + blow.length, f"{_ENDS.get(kind, 'heal')} {target}"
+    if fault.length:
+        yield fault.at + fault.length, f"{_ENDS.get(kind, 'heal')} {target}"
 
 
 GRACEFUL_RESTART = LibraryFault(

@@ -5,8 +5,9 @@ A hunt opens with these incidents, and the library `planc/incidents` is generate
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
+from itertools import cycle
 
 
 class Victim(Enum):
@@ -20,10 +21,12 @@ class Victim(Enum):
     """A service that a workload calls."""
     REPLICATED = auto()
     """A cluster of several nodes with a leader."""
+    REPLICA = auto()
+    """One node of an own service that may hold leases, from a dependency or from equal nodes."""
 
 
 @dataclass(frozen=True)
-class Blow:
+class IncidentFault:
     """One fault of an incident. Times are in milliseconds."""
 
     kinds: tuple[str, ...]
@@ -34,6 +37,10 @@ class Blow:
     hits_callers: bool = False
     """Whether it hits all replicas of the services that depend on the victim instead."""
     outlasts_load: bool = False
+    outlasts_timeout: bool = False
+    """Whether it is extended beyond the timeout of the workloads."""
+    is_optional: bool = False
+    """Whether the incident is still worth trying if the fault model lacks this fault."""
 
 
 @dataclass(frozen=True)
@@ -41,14 +48,26 @@ class Incident:
     name: str
     """It completes a sentence that starts with the victim."""
     victim: Victim
-    blows: tuple[Blow, ...]
+    faults: tuple[IncidentFault, ...]
     is_idle: bool = False
     hits_each_node: bool = False
     """Whether the nodes of a cluster get it in turn. Otherwise it hits the service as a whole."""
     tests_internals: bool = False
     """Whether it mostly tests the victim itself, so that a stock server gets it only later."""
+    tests_takeover: bool = False
+    """Whether others must take over the victim's work. A lone server gets it only later."""
     repeats: int = 1
+    repeats_for_children: bool = False
+    """Whether it is repeated once for each child process of the victim."""
     watches_leaks: bool = False
+    expects_graceful_stop: bool = False
+    """Whether an own service must stop without SIGKILL."""
+    starts_callers_alone: bool = False
+    """Whether the victim's callers start while it is away. Those that exit are started again."""
+
+    @property
+    def blows(self) -> tuple[IncidentFault, ...]:
+        return self.faults
 
 
 def duration_text(milliseconds: int) -> str:
@@ -58,82 +77,144 @@ def duration_text(milliseconds: int) -> str:
 _STALLED, _DOWN = ("pause", "isolate"), ("restart", "crash")
 _AWAY = (*_DOWN, "partition")
 _DEPENDENCY = Victim.DEPENDENCY
+_DELAY = 80
+_GAPS = (250, 250, 400)
+"""Milliseconds between two stalls. With the delay, they end in the second or third round trip."""
 
-_RESTARTS = tuple(Blow(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
+_RESTARTS = tuple(IncidentFault(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
 """Some clients reconnect only once. The gaps give them time for a usual back-off."""
 
-STALL = Incident("stalls", _DEPENDENCY, (Blow(_STALLED, 6000),))
+STALL = Incident("stalls", _DEPENDENCY, (IncidentFault(_STALLED, 6000, outlasts_timeout=True),))
 """It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
-SLOW = Incident("is slow", _DEPENDENCY, (Blow(("slow",), 1500, delay=400),))
+SLOW = Incident("is slow", _DEPENDENCY, (IncidentFault(("slow",), 1500, delay=400),))
 RESET = Incident(
-    "resets its connections", _DEPENDENCY, (Blow(("isolate",), 2000), Blow(("cut",), at=1000))
+    "resets its connections",
+    _DEPENDENCY,
+    (IncidentFault(("isolate",), 2000, is_optional=True), IncidentFault(("cut",), at=1000)),
 )
 """The reset discards the messages that the isolation has held back."""
 LOST_COMMITS = Incident(
     "resets its connections while it is slow",
     _DEPENDENCY,
-    (Blow(("slow",), 7600, delay=80), *(Blow(("cut",), at=1500 * n) for n in range(1, 6))),
+    (
+        IncidentFault(("slow",), 7600, delay=80),
+        *(IncidentFault(("cut",), at=1500 * n) for n in range(1, 6)),
+    ),
 )
 """The delay keeps each commit on its way for long enough that some of the resets lose one."""
 LOST_REPLIES = Incident(
-    "loses its replies", _DEPENDENCY, (Blow(("partition_one_way",), 1200), Blow(("cut",), at=1000))
+    "loses its replies",
+    _DEPENDENCY,
+    (IncidentFault(("partition_one_way",), 1200), IncidentFault(("cut",), at=1000)),
 )
 """The requests take effect, so a caller that retries them applies them twice."""
-LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (Blow(_AWAY, 10_000),))
-RESTART = Incident("restarts", Victim.ANY, (Blow(("restart",), 500),))
-CHILD_DEATH = Incident("loses its child processes", Victim.OWN, (Blow(("crash_child",)),))
+LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (IncidentFault(_AWAY, 10_000),))
+RESTART = Incident(
+    "restarts", Victim.ANY, (IncidentFault(("restart",), 500),), expects_graceful_stop=True
+)
+CHILD_DEATH = Incident(
+    "loses its child processes",
+    Victim.OWN,
+    (IncidentFault(("crash_child",)),),
+    repeats_for_children=True,
+)
 START_ALONE = Incident(
     "is down while its callers start",
     _DEPENDENCY,
-    (Blow(_AWAY, 4000), Blow(("crash", "restart"), 100, at=500, hits_callers=True)),
+    (
+        IncidentFault(_AWAY, 4000),
+        IncidentFault(("crash", "restart"), 100, at=500, hits_callers=True),
+    ),
+    starts_callers_alone=True,
 )
 CALLERS_CRASH = Incident(
     "stalls while its callers crash",
     _DEPENDENCY,
-    (Blow(_STALLED, 1900), Blow(("crash",), 200, at=1800, hits_callers=True)),
+    (IncidentFault(_STALLED, 1900), IncidentFault(("crash",), 200, at=1800, hits_callers=True)),
 )
 """The callers start after the stall, so they need not cope with a start without it."""
 BUSY_CRASH = Incident(
-    "crashes while it is busy", Victim.OWN, (Blow(("pause",), 2000), Blow(("crash",), 500, at=2200))
+    "crashes while it is busy",
+    Victim.OWN,
+    (IncidentFault(("pause",), 2000), IncidentFault(("crash",), 500, at=2200)),
 )
 CRASH = Incident(
-    "crashes", Victim.ANY, (Blow(("crash",), 500),), hits_each_node=True, tests_internals=True
+    "crashes",
+    Victim.ANY,
+    (IncidentFault(("crash",), 500),),
+    hits_each_node=True,
+    tests_internals=True,
 )
-NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (Blow(("upgrade",)),))
+NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (IncidentFault(("upgrade",)),))
 NAME_MOVES = Incident(
     "moves its name to another node",
     _DEPENDENCY,
-    (Blow(("move_name",), outlasts_load=True),),
+    (IncidentFault(("move_name",), outlasts_load=True),),
 )
 """The node that had the name stops, as when a host is replaced."""
 
+
+def _stalls(*lengths: int) -> tuple[IncidentFault, ...]:
+    """Return stalls of one replica, of which each but the first is likely to meet work in progress.
+
+    A stall lets requests and jobs pile up. The next begins while the replica works them off, and
+    slow links make each hold its lock or its job for some round trips. The stall thus comes between
+    the read and the write that a lease is meant to protect, however short that work usually is.
+    """
+    stalls, at = [], 0
+    for length, gap in zip(lengths, cycle(_GAPS)):
+        stalls.append(IncidentFault(_STALLED, length, at))
+        at += length + gap
+    return IncidentFault(("slow",), at, delay=_DELAY, is_optional=True), *stalls
+
+
+def _crash_at_work(absence: int) -> tuple[IncidentFault, ...]:
+    """Return a crash of one replica in the middle of the work that a stall has piled up."""
+    slow, stall = (replace(each, is_optional=True) for each in _stalls(1000))
+    return slow, stall, IncidentFault(("crash",), absence, at=slow.length)
+
+
 OPENING = (
-    STALL,
-    Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
-    Incident("has callers that hang up", Victim.CALLED, (Blow(("hang_up",), 2500),)),
-    RESET,
-    Incident("cuts its replies short", _DEPENDENCY, (Blow(("cut_mid_reply",), 1000),)),
-    LOST_REPLIES,
     RESTART,
-    CHILD_DEATH,
-    CRASH,
-    SLOW,
-    Incident("fails over", Victim.REPLICATED, (Blow(("crash", "restart", "isolate"), 8000),)),
-    # The former leader keeps its connections, so its callers must notice its new role.
-    Incident("replaces a stalled leader", Victim.REPLICATED, (Blow(_STALLED, 8000),)),
+    Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
+    RESET,
+    STALL,
     LONG_OUTAGE,
-    Incident("forgets its connections", _DEPENDENCY, (Blow(("cut_silently",), 500),)),
+    Incident("has a replica that often stalls", Victim.REPLICA, _stalls(700, 2000, 2000, 4000)),
+    CRASH,
+    LOST_REPLIES,
+    Incident(
+        "fails over", Victim.REPLICATED, (IncidentFault(("crash", "restart", "isolate"), 8000),)
+    ),
+    # The former leader keeps its connections, so its callers must notice its new role.
+    Incident("replaces a stalled leader", Victim.REPLICATED, (IncidentFault(_STALLED, 8000),)),
     CALLERS_CRASH,
-    START_ALONE,
+    # Any one of the replicas may hold a leader's lease.
+    Incident(
+        "has a replica that stalls for 12 s",
+        Victim.REPLICA,
+        _stalls(1500, 12_000),
+        hits_each_node=True,
+        tests_takeover=True,
+    ),
+    Incident(
+        "loses a replica for 12 s", Victim.REPLICA, _crash_at_work(12_000), tests_takeover=True
+    ),
+    SLOW,
+    Incident("has callers that hang up", Victim.CALLED, (IncidentFault(("hang_up",), 2500),)),
+    Incident("cuts its replies short", _DEPENDENCY, (IncidentFault(("cut_mid_reply",), 1000),)),
+    CHILD_DEATH,
+    Incident("forgets its connections", _DEPENDENCY, (IncidentFault(("cut_silently",), 500),)),
     Incident(
         "loses power",
         Victim.ANY,
-        (Blow(("lose_unsynced",), 500),),
+        (IncidentFault(("lose_unsynced",), 500),),
         hits_each_node=True,
         tests_internals=True,
     ),
+    START_ALONE,
 )
-"""The incidents that many correct services fail come last, because a failure costs a cluster."""
+"""The incidents that find most bugs come first, and those that tend to give advisories last."""
 
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
@@ -142,20 +223,33 @@ LONG_INCIDENTS = (
     Incident(
         "goes silent for good",
         _DEPENDENCY,
-        tuple(Blow(("cut_silently",), at=2000 * number, outlasts_load=True) for number in range(6)),
+        tuple(
+            IncidentFault(("cut_silently",), at=2000 * number, outlasts_load=True)
+            for number in range(6)
+        ),
     ),
     Incident("restarts often while idle", _DEPENDENCY, _RESTARTS, is_idle=True),
+    Incident(
+        "has a replica that stalls for 35 s",
+        Victim.REPLICA,
+        _stalls(1500, 7000, 12_000, 35_000),
+        hits_each_node=True,
+    ),
     *(
-        Incident(name, victim, (blow,), repeats=_LEAK_ROUNDS, watches_leaks=True)
-        for name, victim, blow in (
-            ("has callers that often hang up", Victim.CALLED, Blow(("hang_up",), 1000)),
-            ("often resets its connections", _DEPENDENCY, Blow(("cut",))),
-            ("often cuts its replies short", _DEPENDENCY, Blow(("cut_mid_reply",), 1500)),
-            ("often stalls", _DEPENDENCY, Blow(_STALLED, 3000)),
+        Incident(name, victim, (fault,), repeats=_LEAK_ROUNDS, watches_leaks=True)
+        for name, victim, fault in (
+            ("has callers that often hang up", Victim.CALLED, IncidentFault(("hang_up",), 1000)),
+            ("often resets its connections", _DEPENDENCY, IncidentFault(("cut",))),
+            ("often cuts its replies short", _DEPENDENCY, IncidentFault(("cut_mid_reply",), 1500)),
+            ("often stalls", _DEPENDENCY, IncidentFault(_STALLED, 3000)),
         )
     ),
     Incident(
-        "is away for 35 s while idle", _DEPENDENCY, (Blow(_AWAY, 35_000, at=500),), is_idle=True
+        "is away for 35 s while idle",
+        _DEPENDENCY,
+        (IncidentFault(_AWAY, 35_000, at=500),),
+        is_idle=True,
     ),
+    Incident("loses a replica for 35 s", Victim.REPLICA, _crash_at_work(35_000)),
 )
 """These take too long for the opening, or change the cluster. Each gets a new one after it."""

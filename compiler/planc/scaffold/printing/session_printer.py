@@ -17,7 +17,7 @@ from planc.scaffold.stack_names import StackNames
 from planc.vocabulary.incidents import STALL
 from planc_vocabulary.compose.stack import plan_name
 
-_MIN_TIMEOUT, _MAX_TIMEOUT = STALL.blows[0].length // 1000 + 2, 15
+_MIN_TIMEOUT, _MAX_TIMEOUT = STALL.faults[0].length // 1000 + 2, 15
 """A client that gives up during a stall would keep a proxy from timing out and retrying."""
 _BEFORE_CHANGE, _BEFORE_FORM = "1s", "300ms"
 """The pause before a flow's write, so that its prerequisites can precede a fault that it meets."""
