@@ -21,6 +21,7 @@ from planc.diff.change_collector import Differ, Scope
 from planc.diff.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS, SEVERITIES
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
@@ -100,10 +101,11 @@ def compare_tags(
 ) -> None:
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
     demanding = INTO_CI | {SERVES_AGAIN}
-    for lost, known in ((STRONGER, OUT_OF_CI), (WEAKER, demanding), (NEUTRAL, None)):
+    lenient = OUT_OF_CI | {NEIGHBOURING_STEPS}
+    for lost, known in ((STRONGER, lenient), (WEAKER, demanding), (NEUTRAL, None)):
         before, after = (
             {each for each in side
-             if (each in known if known is not None else each not in OUT_OF_CI | demanding)}
+             if (each in known if known is not None else each not in lenient | demanding)}
             for side in (old, new)
         )  # fmt: skip
         report_names(differ, "tags", "the tags", before - after, after - before, items, lost)

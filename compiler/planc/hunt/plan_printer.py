@@ -19,6 +19,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_vocabulary import bundled_libraries
 from planc_vocabulary.hunt_faults import IN_ROUNDS, SERVES_AGAIN
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.rolled_back import FLUSH
 
 FINDING_TITLE_PREFIX = "Found by a hunt: "
@@ -89,6 +90,7 @@ class _PlanPrinter:
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
         tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []
         tags += [IN_ROUNDS] if is_in_rounds(trial) else []
+        tags += [NEIGHBOURING_STEPS] if trial.script and trial.schedule else []
         body += [f"tags {', '.join(tags)}"] if tags else []
         body += [*map(text, base.settings)]
         body += [f"seed {trial.seed}", f"simulator {trial.simulator}"] if is_pinned else []

@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -34,9 +34,13 @@ from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.additions import Added
 from planc_vocabulary.controls.argument_parser import parse_control
 from planc_vocabulary.controls.conditions import OVERLAP
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import STRESS_RUNS
+
+if TYPE_CHECKING:
+    from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 _DISCARDED = "discarded"
 _LEFTOVERS = (
@@ -52,9 +56,26 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
+    run = partial(_run_and_join, declaration, parameters, options, test)
+    # A hunt asks what happens at the very step, and a control must repeat the run that it compares.
+    is_exact = options.stop_at is not None or options.survey or options.control is not None
+    if is_exact or NEIGHBOURING_STEPS not in (*declaration.plan.tags, *declaration.tags):
+        return run(None)
+    from planc_runtime.engine.fallback_runs import run_with_fallback
+
+    return run_with_fallback(run)
+
+
+def _run_and_join(
+    declaration: ScenarioDeclaration,
+    parameters: Mapping[str, Any],
+    options: Options,
+    test: Test,
+    fallback: TriggerFallback | None,
+) -> tuple[ScenarioSummary, Path]:
     new_summary = partial(initial_summary, declaration, parameters, options, test)
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
-    config = ScenarioConfig(declaration, options, summary.seed, folder)
+    config = ScenarioConfig(declaration, options, summary.seed, folder, fallback=fallback)
     may_stress = declaration.stress is not False and is_at_least(STRESS_RUNS, config)
     runs = runs_for(declaration.facts, stress=may_stress)
     reset_folder(folder)

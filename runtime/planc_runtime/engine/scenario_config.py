@@ -6,7 +6,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
@@ -17,6 +17,9 @@ from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
 from planc_vocabulary.scenario_runs import Run
+
+if TYPE_CHECKING:
+    from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +41,7 @@ class ScenarioConfig:
     """True if the data of an earlier run has outlived its cluster."""
     pairs_only: bool = False
     """True if a stress run is repeated, because the service turned away its larger clumps."""
+    fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
 
     @property
     def omits_measures(self) -> bool:

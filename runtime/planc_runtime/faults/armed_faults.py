@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
 from random import Random
+from typing import TYPE_CHECKING
 
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.capability_checks import needed_by, require
@@ -30,6 +31,9 @@ from planc_runtime.plan.scope import Missing
 from planc_vocabulary.faults import FAULTS, HOOKS
 from planc_vocabulary.io_steps import AT_STEP
 
+if TYPE_CHECKING:
+    from planc_runtime.faults.trigger_fallback import TriggerFallback
+
 STEP_TIMEOUT = 5.0
 """Seconds that `heal` and the end of a block without a duration wait for a step."""
 _HEAD_START = 0.1
@@ -47,6 +51,10 @@ class ArmedFault:
     triggers: list[ArmedTrigger] = field(default_factory=list)
     task: asyncio.Task[None] | None = None
     has_fired: bool = False
+    awaits_start: bool = False
+    """Whether its subjects were down when it was armed."""
+    is_due: asyncio.Event = field(default_factory=asyncio.Event)
+    """Set when the rest of its block is over."""
     injected: asyncio.Event = field(default_factory=asyncio.Event)
     """Set when its injection has ended, or will never begin."""
 
@@ -59,6 +67,7 @@ class ArmedFaults:
         self._miss = miss
         self.all: list[ArmedFault] = []
         """Those that have not been disarmed, including those that have fired."""
+        self.fallback: TriggerFallback | None = None
 
     async def arm(
         self,
@@ -71,16 +80,20 @@ class ArmedFaults:
         """Arm a fault, unless the same statement still waits for the same nodes. Raises Missing.
 
         `inject` applies the fault, and returns what is to be done after the node is released.
+        A fault without a trigger waits for the rest of its block.
         """
         world = self._topology.world
         with needed_by(AT_STEP):
             require(AT_STEP, world)
         if not isinstance(world, WatchesSteps):
             raise NotSupported(world.name, "trigger a fault by a step")
-        subjects, triggers = await _resolve(fault, targets, context, self._topology, rng)
+        subjects, triggers = targets.all, list[Trigger]()
+        if fault.trigger is not None:
+            subjects, triggers = await _resolve(fault, targets, context, self._topology, rng)
         armed = ArmedFault(fault, targets.all, subjects)
         if any(_is_same(each, armed) and not each.has_fired for each in self.all):
             return None
+        armed.awaits_start = not any(each.state in UP for each in subjects)
         self.all.append(armed)
         for trigger in triggers:
             armed.triggers.append(await world.arm(trigger))
@@ -91,9 +104,14 @@ class ArmedFaults:
         self, armed: ArmedFault, inject: Callable[[], Awaitable[Callable[[], Awaitable[None]]]]
     ) -> None:
         try:
-            step = await _first_step(armed.triggers)
+            injecting: Awaitable[Callable[[], Awaitable[None]]]
+            if armed.fault.trigger is not None:
+                injecting = _inject_at(await _first_step(armed.triggers), armed, inject)
+            else:
+                await armed.is_due.wait()
+                injecting = inject()
             armed.has_fired = True
-            then = await uninterruptible(_inject_at(step, armed, inject))
+            then = await uninterruptible(injecting)
         except PlancError as error:
             error.location = error.location or armed.fault.location
             raise
@@ -108,6 +126,8 @@ class ArmedFaults:
 
     async def wait_for_steps(self, faults: Sequence[ArmedFault]) -> None:
         """Wait until some faults have been injected, but no longer than `STEP_TIMEOUT`."""
+        for armed in faults:
+            armed.is_due.set()
         try:
             async with asyncio.timeout(STEP_TIMEOUT):
                 for armed in faults:
@@ -141,6 +161,9 @@ class ArmedFaults:
                 await trigger.release()
             if not armed.has_fired:
                 self._miss(armed.fault, _never_came(armed))
+                if self.fallback is not None:
+                    has_started = armed.awaits_start and any(e.state in UP for e in armed.subjects)
+                    self.fallback.note_miss(armed.fault, _seen(armed), has_started=has_started)
         for result in results:
             if isinstance(result, Exception):
                 raise result
@@ -205,11 +228,12 @@ async def _inject_at(
     return await injecting
 
 
+def _seen(armed: ArmedFault) -> Counter[StepPattern]:
+    return sum((Counter(each.seen) for each in armed.triggers), Counter())
+
+
 def _never_came(armed: ArmedFault) -> str:
-    seen: Counter[StepPattern] = Counter()
-    for trigger in armed.triggers:
-        seen.update(trigger.seen)
-    if not seen:
+    if not (seen := _seen(armed)):
         names = ", ".join(node.display_name for node in armed.subjects)
         return f"the step never came, and {names} made no other; add a load or a call that makes it"
     # The steps with the same verb are the likeliest candidates for a correction.

@@ -355,7 +355,10 @@ class FaultInjector:
             None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
         )
         if fault.trigger is not None:
-            await self._arm(fault, targets, stated_duration, rng)
+            fallback = self._faults.armed.fallback
+            await self._arm(
+                fallback.moved(fault) if fallback else fault, targets, stated_duration, rng
+            )
             pending.complete(entry)
             return
         if _is_rolling(fault):

@@ -55,6 +55,7 @@ def build_state(
     AMBIGUOUS_NAMES.set(topology.ambiguous_names)
     simulator = simulator_version(config.declaration, config.options)
     faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(simulator))
+    faults.armed.fallback = config.fallback
     first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)

@@ -1,0 +1,74 @@
+"""The runs of a scenario with the tag `neighbouring-steps`, which a hunt gives to its findings.
+
+A fix often removes the step that a trigger names. The scenario then runs again for each step that
+came instead, and passes unless one of those runs fails.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.faults.trigger_fallback import TriggerFallback
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.result_kinds import ResultKind
+
+_MAX_RUNS = 12
+_PASSED, _INCONCLUSIVE = ScenarioVerdict.PASSED, ScenarioVerdict.INCONCLUSIVE
+
+
+def run_with_fallback(
+    run: Callable[[TriggerFallback], tuple[ScenarioSummary, Path]],
+) -> tuple[ScenarioSummary, Path]:
+    """Run a scenario, and return the summary and the folder of the run that decides its verdict."""
+    summary, folder = run(first := TriggerFallback())
+    missed = first.neighbours
+    lacks_fault = any(each.kind is ResultKind.FAULT_NOT_APPLIED for each in summary.reasons)
+    if not (summary.verdict is _INCONCLUSIVE and lacks_fault and missed and all(missed.values())):
+        return summary, folder
+    attempts, wall = list(_attempts(first)), summary.wall
+    remarks = [
+        f"the step of `{each.describe()}` never came, so the fault fell back on the neighbouring "
+        "steps; name one of them to save these runs"
+        for each in missed
+    ]
+    passed = None
+    for attempt in attempts[:_MAX_RUNS]:
+        summary, folder = run(attempt)
+        wall += summary.wall
+        remarks.append(_describe(first, attempt, summary))
+        if summary.verdict is _PASSED:
+            passed = attempt
+        elif summary.verdict is not _INCONCLUSIVE:
+            break
+    else:
+        if omitted := len(attempts[_MAX_RUNS:]):
+            remarks.append(f"not tried: {omitted} more of the neighbouring steps")
+        if passed is not None and summary.verdict is not _PASSED:
+            # A fault may not suit each step, and the folder must hold a run with the verdict.
+            summary, folder = run(passed)
+            wall += summary.wall
+    summary.remarks[:0] = remarks
+    summary.wall = wall
+    with writing(folder):
+        summary.write(folder)
+    return summary, folder
+
+
+def _attempts(first: TriggerFallback) -> Iterator[TriggerFallback]:
+    """Yield fallbacks that together give each fault each of its neighbours."""
+    missed = first.neighbours
+    for index in range(max(map(len, missed.values()))):
+        yield TriggerFallback(
+            {e.location: steps[index % len(steps)] for e, steps in missed.items()}
+        )
+
+
+def _describe(first: TriggerFallback, attempt: TriggerFallback, summary: ScenarioSummary) -> str:
+    faults = ", ".join(
+        f"`{each.describe()}`{'' if each.trigger else ' at the end of its block'}"
+        for each in map(attempt.moved, first.neighbours)
+    )
+    reason = summary.because.partition("\n")[0] if summary.verdict is _INCONCLUSIVE else ""
+    return ": ".join(filter(None, (f"{summary.verdict} with {faults}", reason)))

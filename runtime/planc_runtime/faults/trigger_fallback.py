@@ -1,0 +1,72 @@
+"""The steps on which a trigger falls back if a fix has removed or renamed the step that it names.
+
+The steps that came in its place are known only after a run, and a change may have moved the bug to
+any of them. Each therefore gets the fault in a run of its own.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from planc_runtime.interfaces.io_steps import StepPattern
+from planc_runtime.plan.actions import AtStep, Fault
+from planc_runtime.plan.location import SourceLocation
+from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.io_steps import Moment, Verb
+
+_FEW = 12
+_RARE_SHARE = 0.1
+"""Under load, a rare step comes at most this often for each request, or only a few times."""
+
+
+@dataclass
+class TriggerFallback:
+    """What one run does with the triggers of a scenario, and what it learns about them."""
+
+    steps: Mapping[SourceLocation | None, AtStep | None] = field(default_factory=dict)
+    """The steps that replace those of some statements. None is the end of the statement's block."""
+    neighbours: dict[Fault, list[AtStep | None]] = field(default_factory=dict)
+    """The steps to try for each fault whose own never came, the most similar first."""
+
+    def moved(self, fault: Fault) -> Fault:
+        return replace(fault, trigger=self.steps.get(fault.location, fault.trigger))
+
+    def note_miss(
+        self, fault: Fault, seen: Mapping[StepPattern, int], *, has_started: bool
+    ) -> None:
+        """`has_started` says that the node has started while the fault was armed."""
+        if (named := fault.trigger) is None:
+            return
+        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, seen)]
+        # The body of a scenario creates its statements anew in each run.
+        self.neighbours = {k: v for k, v in self.neighbours.items() if k.location != fault.location}
+        self.neighbours[fault] = [None] if has_started and not seen else steps
+
+
+def _neighbours(kind: str, named: AtStep, seen: Mapping[StepPattern, int]) -> list[AtStep]:
+    counts: Counter[tuple[Verb, str]] = Counter()
+    for pattern, count in seen.items():
+        counts[pattern.verb, pattern.label] += count
+    requests = max((count for (verb, _), count in counts.items() if verb.is_message), default=0)
+    if requests > _FEW:
+        # The load may have been too short for a compaction. Its routine steps prove nothing then.
+        limit = max(_FEW, _RARE_SHARE * requests)
+        counts = Counter({step: count for step, count in counts.items() if count <= limit})
+    similar = [each for each in counts if each[0].is_message == named.verb.is_message]
+    if not similar and requests <= _FEW:
+        similar = [*counts]
+    similar.sort(key=lambda each: (each[0] is not named.verb, counts[each]))
+    wanted = named.occurrence if isinstance(named.occurrence, int) else 1
+    return [
+        AtStep(
+            # A node that goes down after each step leaves every state, including the last.
+            Moment.AFTER if kind in HEALED_BY_START and verb is not named.verb else named.moment,
+            verb,
+            label,
+            named.subject,
+            occurrence=min(wanted, counts[verb, label]),
+        )
+        for verb, label in similar
+    ]
