@@ -5,7 +5,7 @@ They draw nothing at random, so no seed can miss them.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from planc.hunt.base_scenario import BaseScenario
@@ -63,6 +63,19 @@ def hurried(trial: Trial) -> Trial:
     schedule = tuple(replace(each, at=each.at - spare) for each in trial.schedule)
     end = max(expected_end(schedule) + _TAIL // 2, _SHORT_LEAD + _TAIL)
     return replace(trial, schedule=schedule, load_duration=min(trial.load_duration - spare, end))
+
+
+def episode_statements(episode: Episode, load: Iterable[str]) -> tuple[str, ...]:
+    """Return the load with the faults and the statements after it, inside the episode's loops."""
+    statements = (*load, *episode.after)
+    if episode.parent:
+        children = f"children({episode.parent})"
+        count = f"let child_processes = min({children}, {_MAX_CHILDREN})"
+        loop = _block("repeat child_processes times", *statements)
+        statements = (_block(f"when {children} > 0", count, loop),)
+    if episode.repeats > 1:
+        return (_block(f"repeat {episode.repeats} times", *statements),)
+    return statements
 
 
 def suspects(failed: Trial) -> Iterator[Trial]:
@@ -263,11 +276,11 @@ class _EpisodeBuilder:
         episode = Episode(
             incident,
             victim.cluster,
-            tuple(self._before()),
             tuple(self._after(is_down=is_down)),
             incident.repeats,
             self._is_late(),
             (self._load(_LEAD),) if needs_warm_up else (),
+            victim.nodes[0] if incident.repeats_for_children else "",
         )
         kinds = incident.faults[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
@@ -285,22 +298,11 @@ class _EpisodeBuilder:
             or (incident.tests_takeover and is_lone_server)
         )
 
-    def _before(self) -> Iterator[str]:
-        if self.incident.repeats_for_children:
-            children = f"children({self.victim.nodes[0]})"
-            yield f"when {children} > 0 {{"
-            yield f"let child_processes = min({children}, {_MAX_CHILDREN})"
-            yield "repeat child_processes times {"
-
     def _after(self, *, is_down: bool) -> Iterator[str]:
         incident, victim, node = self.incident, self.victim, self.victim.nodes[0]
         if incident.repeats_for_children:
             # A server may exit with its child, and leave the restart to its supervisor.
-            yield from (
-                _block(f"when not {node}.running", f"start {node}", _ready(victim)),
-                "}",
-                "}",
-            )
+            yield _block(f"when not {node}.running", f"start {node}", _ready(victim))
         if incident.expects_graceful_stop and not victim.is_stock:
             yield f"expect not {node}.killed"
         if is_down:

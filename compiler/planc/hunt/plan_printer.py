@@ -9,8 +9,8 @@ from itertools import groupby, pairwise
 from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
-from planc.hunt.opening import hurried
 from planc.hunt.opening_rounds import is_in_rounds
+from planc.hunt.opening import episode_statements, hurried
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import FaultScript, PlanFile, Trial
@@ -142,10 +142,7 @@ class _PlanPrinter:
             yield from episode.warm_up
         load = replace(load, workloads=()) if episode.incident.is_idle else load
         faults = self._load(load, trial.load_duration, trial.schedule)
-        lines = (*episode.before, *faults, *episode.after)
-        yield from (
-            (f"repeat {episode.repeats} times {{", *lines, "}") if episode.repeats > 1 else lines
-        )
+        yield from episode_statements(episode, faults)
 
     def _step(self, step: Step) -> Iterator[str]:
         if isinstance(step, n.Run) and {e.id for e in step.workloads} <= self._trial.base.suites:

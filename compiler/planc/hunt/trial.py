@@ -29,17 +29,19 @@ class FaultScript(NamedTuple):
 
 @dataclass(frozen=True)
 class Episode:
-    """An incident at one cluster. The lines surround the load that has the trial's schedule."""
+    """An incident at one cluster."""
 
     incident: Incident
     victim: str
-    before: tuple[str, ...] = ()
     after: tuple[str, ...] = ()
+    """The statements after the load that has the trial's schedule."""
     repeats: int = 1
     is_late: bool = False
     """Whether it follows the opening."""
     warm_up: tuple[str, ...] = ()
     """The load that it needs first, unless another episode precedes it."""
+    parent: str = ""
+    """The node for each of whose child processes it is repeated."""
 
 
 @dataclass(frozen=True)
