@@ -33,7 +33,7 @@ cluster fronts {{
   nodes {replicas} of front as api
   depends on stores
 }}
-client site over http on port http {{
+{workers}client site over http on port http {{
   add(value item) GET "/add/{{item}}"
   items()         GET "/items" returns json
   timeout 2s
@@ -45,6 +45,7 @@ workload users on fronts {{
   mix     add 100%
 }}
 scenario "items are kept" {{
+  wait until ready({last}) within 5s
   run users for 2s
   expect every acknowledged site.add appears exactly once in call site.items() on fronts within 1s
 }}
@@ -59,12 +60,11 @@ cluster workers {
 
 def replica_episodes(front: str, lease: str, folder: Path) -> Iterator[Trial]:
     has_workers = front == "producer"
-    plan = PLAN.format(front=front, lease=lease, replicas=1 if has_workers else 2)
+    workers, last, replicas = (WORKERS, "workers", 1) if has_workers else ("", "fronts", 2)
+    plan = PLAN.format(front=front, lease=lease, replicas=replicas, workers=workers, last=last)
     (folder / "plans").mkdir()
     (folder / "planc.yaml").touch()
-    (folder / "plans/p.plan").write_text(
-        plan.replace("client site", WORKERS * has_workers + "client site")
-    )
+    (folder / "plans/p.plan").write_text(plan)
     shutil.copy(Path(__file__).with_name("leases.py"), folder / "plans")
     [base] = load_base_scenarios(Project.find(), ["plans/p.plan"], "sim")
     for trial in episodes(base, (), "sim"):

@@ -54,7 +54,13 @@ def test_a_fix_that_writes_a_copy_and_renames_it_passes_at_each_of_its_steps(run
 
 
 def test_a_renamed_file_does_not_hide_the_bug(run) -> None:
-    status, out = run(ONE_ORDER, 'before it writes "old_name"', "--plant", "in_place")
+    status, out = run(
+        ONE_ORDER,
+        'before it writes "old_name"',
+        "--plant",
+        "in_place",
+        tag=f"{TAG}\ncatches in_place",
+    )
 
     assert status == 1, out
     assert 'failed with `crash db before it writes "orders" for 50ms`' in out
@@ -62,7 +68,8 @@ def test_a_renamed_file_does_not_hide_the_bug(run) -> None:
 
 def test_a_start_that_no_longer_writes_gets_the_fault_at_its_end(run) -> None:
     source = Path("plans/shop.py")
-    source.write_text(source.read_text().replace("    if orders:\n", "    if False:\n"))
+    without_heartbeats = source.read_text().replace("sleep(0.4)", "sleep(400)")
+    source.write_text(without_heartbeats.replace("    if orders:\n", "    if False:\n"))
 
     status, out = run(START, 'before it writes "orders"')
 
