@@ -6,8 +6,8 @@
                                 schedule_order, trial_generator and fault_schedule_strategies
     base scenario -> failure    points, which tries a fault at each I/O step
     trial -> trial result       plan_printer, then trial_executor or dask_executor
-    failure -> finding          failure_triage, with failure_causes; then failure_confirmation,
-                                with shrinker and finding_store
+    failure -> finding          failure_triage, with failure_grouping and failure_signature, saves
+                                it in finding_ledger; then each stage's *_confirmation
 
 `search` lists the stages, `stages` shares the workers among them, and `trial_runner` keeps their
 runs within a `time_budget`. `overview` introduces a hunt, `summary` reports on it, and `corpus`

@@ -6,14 +6,20 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
-from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.failure_confirmation import Confirmer, Run
+from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.run_to_trial_converter import trial_from_run
-from planc.hunt.trial import InvalidTrialError
+from planc.hunt.stats import HuntStats
+from planc.hunt.trial import InvalidTrialError, Trial
 from planc.hunt.trial_executor import local_executor
+from planc.hunt.trial_result import TrialResult
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
 from planc.runner.pytest_supervisor import on_stop_signal
 from planc.runner.request import RunRequest
@@ -33,11 +39,13 @@ def shrink_failures(
     store = FindingStore(project, None, command)
     bases = load_base_scenarios(project, sorted({_plan_path(each) for each in failed}))
     with local_executor(project) as executor, on_stop_signal(executor.stop):
-        confirmer = Confirmer(executor.run, store, deterministic=True)
+        stats = HuntStats()
+        triage = Triage(Confirmer(executor.run, store, True), stats, UnresolvedSchedules())
+        shrink = partial(_shrink, executor.run, triage, stats, request)
         for outcome in failed:
             location = f"{_plan_path(outcome)}:{outcome.line.rpartition(':')[2]}"
             cases = [base for base in bases if base.location == location]
-            yield f"{outcome.line}: {_shrink(confirmer, cases, request, outcome)}"
+            yield f"{outcome.line}: {shrink(cases, outcome)}"
 
 
 def _plan_path(outcome: ScenarioResult) -> str:
@@ -46,9 +54,11 @@ def _plan_path(outcome: ScenarioResult) -> str:
 
 
 def _shrink(
-    confirmer: Confirmer,
-    cases: Sequence[BaseScenario],
+    run: Run,
+    triage: Triage,
+    stats: HuntStats,
     request: RunRequest,
+    cases: Sequence[BaseScenario],
     outcome: ScenarioResult,
 ) -> str:
     """Shrink one failure and describe the result. `cases` are the scenario's base scenarios."""
@@ -64,12 +74,22 @@ def _shrink(
             trial = trial_from_run(base, summary, read_events(folder), request.plant)
             if trial is None:
                 return "not shrunk: a fault was injected before the load started"
-            result = confirmer.run(trial, None)
+            result = run(trial, None)
         except InvalidTrialError as error:
             return f"not shrunk: {error}"
-        for violation in [each for each in result.violations if each.text not in known][:1]:
-            for plan, _ in confirmer.store.earlier_findings(trial, violation, own=True):
-                if confirmer.recheck(trial, plan, violation):
-                    return f"found before: {plan.path}"
-            return f"shrunk: {confirmer.confirm(trial, result, violation).plan.path}"
+        if violations := tuple(each for each in result.violations if each.text not in known):
+            return _save(triage, stats, trial, replace(result, violations=violations))
     return "not shrunk: the failure does not reproduce with the faults at fixed times"
+
+
+def _save(triage: Triage, stats: HuntStats, trial: Trial, result: TrialResult) -> str:
+    before = {each.plan.path: each.plan.text for each in stats.findings}
+    paths = triage.submit(trial, result)
+    while triage.confirm_next():
+        pass
+    new = [e.plan for e in stats.findings if not e.is_earlier]
+    if changed := [each.path for each in new if each.text != before.get(each.path, "")]:
+        return f"shrunk: {', '.join(changed)}"
+    if known := [each.plan.path for each in stats.findings if each.plan.path in filter(None, paths)]:
+        return f"found before: {', '.join(known)}"
+    return "not shrunk: it is an accepted advisory, or it fails without any fault"

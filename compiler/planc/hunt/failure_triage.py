@@ -1,111 +1,131 @@
-"""Triage of the failed runs of `planc hunt` into new findings, known findings and duplicates."""
+"""Triage of the failed runs of `planc hunt`.
+
+A failure is saved and printed at once, unless a saved scenario has its symptom and its cause. The
+runs that confirm it are queued, and only improve what has been saved.
+"""
 
 from __future__ import annotations
 
 import threading
-from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, replace
-from pathlib import Path
-from typing import Protocol
+from enum import IntEnum, auto
+from functools import partial
 
-from planc.hunt.failure_causes import (
-    Cause,
-    effects_in,
-    effects_of,
-    families_in,
-    families_of,
-    without_triggers,
-)
-from planc.hunt.failure_confirmation import Confirmer
-from planc.hunt.finding_store import Finding, known_bug_in
+from planc.hunt.episode_confirmation import EpisodeConfirmation
+from planc.hunt.failure_confirmation import Confirmation, Confirmer
+from planc.hunt.failure_grouping import Failure, failures_of, has_symptom
+from planc.hunt.failure_signature import Symptom, symptom_of, without_kinds
+from planc.hunt.finding_file import FindingFile, Scenario, State
+from planc.hunt.finding_history import EarlierScenario, History
+from planc.hunt.finding_ledger import FindingObserver, Ledger, episodes_of
+from planc.hunt.point_confirmation import PointConfirmation
+from planc.hunt.schedule_confirmation import ScheduleConfirmation
 from planc.hunt.stats import HuntStats
-from planc.hunt.trial import InvalidTrialError, Trial
-from planc.hunt.trial_result import TrialResult, TrialViolation, ViolationKey
+from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial_result import UNFINISHED, TrialResult, ViolationKey
+from planc.hunt.unclaimed_faults import with_claimed_faults
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
-from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
+from planc_vocabulary.result_kinds import ResultKind
 
-_MAX_FINDINGS_PER_CHECK = 5
+__all__ = ["FindingObserver", "Triage"]
+
+_REAL_RECHECKS = 3
+_NEEDS_OWN_FAULTS = "it fails without any fault, so it seems to depend on the scenario's own faults"
 
 
-class FindingObserver(Protocol):
-    def found(self, finding: Finding, report: Path | None) -> None: ...
+class _Urgency(IntEnum):
+    FINDING = auto()
+    ADVISORY = auto()
+    OPTIONAL = auto()
 
 
 @dataclass(frozen=True, eq=False)
-class _Failure:
-    trial: Trial
-    result: TrialResult
-    is_schedule: bool
-    """False for a replay, which the summary counts as a duplicate only at a failure point."""
-
-    @property
-    def checks(self) -> set[tuple[frozenset[str], ViolationKey]]:
-        return {(self.trial.base.services, each.key) for each in self.result.violations}
-
-    @property
-    def signature(self) -> object:
-        symptoms = {each.symptom for each in self.result.violations}
-        if self.trial.episode is not None:
-            return self.checks, symptoms, effects_of(self.trial)
-        return self.checks, symptoms, families_of(self.trial, self.result)
-
-    def waits_for(self, other: _Failure) -> bool:
-        """Return whether the finding of another failure may make this one a duplicate."""
-        if self.checks.isdisjoint(other.checks):
-            return False
-        if self.trial.episode is None:
-            return other.trial.episode is None or not self.trial.is_at_points
-        return other.trial.episode is not None and effects_of(other.trial) <= effects_of(self.trial)
+class _Job:
+    urgency: _Urgency
+    symptom: Symptom
+    run: Callable[[], None]
+    is_exclusive: bool = True
+    """Whether its result may make the other jobs of its symptom unnecessary."""
 
 
 class Triage:
-    """A queue of failures. Those that may have one cause are examined one at a time."""
-
     def __init__(
         self,
         confirmer: Confirmer,
         stats: HuntStats,
         unresolved: UnresolvedSchedules,
         observer: FindingObserver | None = None,
+        is_satisfied: Callable[[], bool] = lambda: False,
     ) -> None:
-        self._observer = observer
+        """Once the hunt `is_satisfied`, only the failures that fail it are still confirmed."""
         self._confirmer = confirmer
         self._stats = stats
         self._unresolved = unresolved
-        self._lock = threading.Lock()
-        self._queue: list[_Failure] = []
-        self._busy: list[_Failure] = []
-        self._causes: dict[frozenset[str], list[Cause]] = defaultdict(list)
-        self._rechecked: set[tuple[str, ViolationKey]] = set()
+        self._is_satisfied = is_satisfied
+        self._ledger = Ledger(confirmer.store, stats.findings, observer)
+        self._history = History(confirmer.store)
+        self._lock = threading.RLock()
+        """Guards the ledger. It is held while a file or a report is written, but not during a run."""
+        self._queue_lock = threading.Lock()
+        self._queue: list[_Job] = []
+        self._running: list[_Job] = []
+        self._submitted: dict[Scenario, Trial] = {}
+        self._rechecks: dict[tuple[EarlierScenario, Symptom], list[Failure] | None] = {}
+        """The failures that wait for the replay of an earlier scenario, or None after it."""
         self._invalid_checks: set[tuple[str, ViolationKey]] = set()
         """The inferred checks, by base scenario, that hold only under its own faults."""
 
     def submit(
-        self, trial: Trial, result: TrialResult, *, is_schedule: bool = True, confirm: bool = True
-    ) -> None:
+        self,
+        trial: Trial,
+        result: TrialResult,
+        *,
+        is_schedule: bool = True,
+        confirm: bool = True,
+        replaces: Trial | None = None,
+    ) -> list[str]:
+        """Save and print the failures of a run whose folder is still valid. Return their paths.
+
+        `replaces` is a trial that was submitted with `confirm=False`, and that this one reduces.
+        """
         if not result.violations:
-            return
-        failure = _Failure(trial, result, is_schedule)
+            return []
         with self._lock:
-            is_queued = any(each.signature == failure.signature for each in self._queue)
-            if not is_queued:
-                self._queue.append(failure)
-        if is_queued:
-            self._count_duplicate(failure)
+            before = {each for _, each in self._ledger.scenarios() if each.state is State.UNCONFIRMED}
+            known = len(self._submitted)
+            failures = [each for each in failures_of(trial, result) if self._is_valid(each)]
+            paths = [self._examine(each, confirm=confirm, replaces=replaces) for each in failures]
+            is_new = len(self._submitted) > known or any(e.state is State.QUEUED for e in before)
+            if failures and not (is_new or replaces) and (is_schedule or trial.is_at_points):
+                self._stats.duplicates += 1
+        return paths
+
+    def submit_variant(self, trial: Trial, result: TrialResult) -> None:
+        """Examine the run of a confirmation for symptoms that the hunt has not met yet."""
+        # Some checks may fail only because shrinking has removed a step or load that they need.
+        fragile = trial.base.inferred_checks | trial.base.load_checks
+        trial = replace(trial, stop_at=None)
+        with self._lock:
+            for failure in failures_of(trial, result):
+                if failure.violation.check not in fragile and not self._has_met(failure):
+                    self._examine(failure)
 
     def confirm_next(self) -> bool:
-        """Examine a failure that no other worker has taken. Return whether there is one."""
-        if (failure := self._take()) is None:
-            return False
+        """Do one queued confirmation. Return whether one was due."""
+        with self._queue_lock:
+            blocked = {each.symptom for each in self._running if each.is_exclusive}
+            due = (each for each in self._queue if each.symptom not in blocked)
+            if (job := min(due, key=lambda each: each.urgency, default=None)) is None:
+                return False
+            self._queue.remove(job)
+            self._running.append(job)
         try:
-            for finding in self._examine(failure):
-                if self._observer is not None:
-                    self._observer.found(finding, None)
+            if job.urgency is _Urgency.FINDING or not self._is_satisfied():
+                job.run()
         finally:
-            with self._lock:
-                self._busy.remove(failure)
+            with self._queue_lock:
+                self._running.remove(job)
         return True
 
     def without_invalid_checks(self, trial: Trial) -> Trial:
@@ -114,134 +134,285 @@ class Triage:
         steps = tuple(e for e in base.steps if (base.location, e) not in self._invalid_checks)
         return replace(trial, base=replace(base, steps=steps))
 
-    def _take(self) -> _Failure | None:
-        with self._lock:
-            # The finding of a mild incident may explain the failures of harsher ones.
-            self._queue.sort(key=lambda e: len(effects_of(e.trial)) if e.trial.episode else 0)
-            for index, failure in enumerate(self._queue):
-                if not any(map(failure.waits_for, self._busy)):
-                    self._busy.append(failure)
-                    return self._queue.pop(index)
+    # --- deciding, without a run ------------------------------------------------------------------
+
+    def _examine(
+        self, failure: Failure, *, confirm: bool = True, replaces: Trial | None = None
+    ) -> str:
+        """Record a failure, and return the path of the file that has its scenario."""
+        draft = self._draft_of(failure, replaces) if confirm else None
+        if failure.advisory is not None and failure.advisory.accepted:
+            self._ledger.add_accepted(failure, episodes_of(failure))
+            self._queue_remainder(failure, ())
+            path, reason = "", "it is an accepted advisory"
+        elif (earlier := self._earlier_scenario(failure)) is not None:
+            self._meet_again(earlier, failure)
+            path, reason = earlier.file.path, f"{earlier.file.path} has its cause"
+        elif (found := self._scenario_for(failure, draft)) is not None:
+            file, scenario = found
+            self._ledger.count_episodes(scenario, episodes_of(failure))
+            self._queue_remainder(failure, scenario)
+            path, reason = file.path, f"another scenario of {file.path} has its cause"
+        else:
+            return self._save(failure, draft, confirm=confirm).path
+        if draft is not None:
+            self._ledger.remove(draft, reason)
+        return path
+
+    def _save(self, failure: Failure, draft: Scenario | None, *, confirm: bool) -> FindingFile:
+        state = State.QUEUED if confirm else State.UNCONFIRMED
+        if draft is None:
+            scenario = Scenario(failure, failure.signature, state, episodes=episodes_of(failure))
+            self._ledger.add(scenario, self._remark_on(failure))
+        else:
+            scenario = draft
+            scenario.failure, scenario.signature, scenario.state = failure, failure.signature, state
+            self._ledger.update(scenario)
+            self._ledger.report(scenario, failure)
+        self._submitted[scenario] = failure.trial
+        file = self._ledger.file_of(scenario)
+        assert file is not None
+        if confirm:
+            is_urgent = failure.advisory is None or self._stats.is_strict
+            # Whether a schedule has an unclaimed cause decides the exit status.
+            is_urgent |= not failure.signature.cause.place and not self._is_satisfied()
+            urgency = _Urgency.FINDING if is_urgent else _Urgency.ADVISORY
+            is_exclusive = not failure.signature.cause.place or scenario is file.scenarios[0]
+            self._enqueue(urgency, failure, partial(self._confirm, scenario), is_exclusive)
+        else:
+            self._enqueue(_Urgency.OPTIONAL, failure, partial(self._join_parts, file))
+        return file
+
+    def _is_valid(self, failure: Failure) -> bool:
+        return (failure.trial.base.location, failure.violation.key) not in self._invalid_checks
+
+    def _has_met(self, failure: Failure) -> bool:
+        """An advisory does not count for a failure that breaks a promise."""
+        services, symptom = failure.signature.services, failure.symptom
+        saved = (
+            (file.advisory, each.signature.services, each.signature.symptoms)
+            for file, each in self._ledger.scenarios()
+        )
+        others = (
+            (each.advisory, tuple(sorted(each.trial.base.services)), (symptom_of(each.violation),))
+            for each in self._stats.findings
+        )
+        return any(
+            own == services and symptom in symptoms and (advisory is None or failure.advisory)
+            for advisory, own, symptoms in (*saved, *others)
+        )
+
+    def _draft_of(self, failure: Failure, replaces: Trial | None) -> Scenario | None:
+        """Return the unconfirmed scenario of which a failure is the reduced form."""
+        for _, each in self._ledger.scenarios():
+            if each.state is not State.UNCONFIRMED or each.failure.symptom != failure.symptom:
+                continue
+            has_place = failure.signature.cause.place and each.signature == failure.signature
+            if self._submitted[each] is replaces or has_place:
+                return each
         return None
 
-    def _examine(self, failure: _Failure) -> Iterator[Finding]:
-        trial, result = failure.trial, failure.result
-        all_causes = self._causes[trial.base.services]
-        causes = [each for each in all_causes if each.can_explain(trial)]
-        families = None if trial.episode else families_of(trial, result)
-        # The run of such a finding ends at its first violation, so its consequences are unknown.
-        is_real = not self._confirmer.deterministic
-        partial = [each for each in causes if each.is_triggered or (each.is_of_episode and is_real)]
-        if any(each.explains(e, families) for each in partial for e in result.violations):
-            self._count_duplicate(failure)
-            if families and (
-                rest := without_triggers(trial, [e for e in partial if e.families <= families])
-            ):
-                self._run_remainder(rest, result.seconds)
+    def _scenario_for(
+        self, failure: Failure, own: Scenario | None = None
+    ) -> tuple[FindingFile, Scenario] | None:
+        """Return another scenario of this hunt that has the symptom and the cause of a failure."""
+        candidates = (
+            (file, each)
+            for file, each in self._ledger.scenarios()
+            if each is not own and each.signature.covers(failure.signature)
+            if file.advisory is None or failure.advisory is not None
+        )
+        return next(candidates, None)
+
+    def _earlier_scenario(self, failure: Failure) -> EarlierScenario | None:
+        """A known bug comes first, because a schedule may have the faults of several scenarios."""
+        candidates = (e for e in self._history.with_symptom_of(failure) if e.explains(failure))
+        return min(candidates, key=lambda each: not each.known_bug(failure), default=None)
+
+    def _remark_on(self, failure: Failure) -> str:
+        for earlier in self._history.with_symptom_of(failure):
+            reason = earlier.known_bug(failure)
+            what = f"The known bug {earlier.file.path} ({reason})" if reason else earlier.file.path
+            return f"{what} has the same symptom, but not this cause."
+        return ""
+
+    def _meet_again(self, earlier: EarlierScenario, failure: Failure) -> None:
+        self._ledger.add_earlier(earlier, failure)
+        self._queue_remainder(failure, earlier.kinds)
+        # `planc run` fails once a known bug is fixed. Any other file may be the regression test of
+        # a fixed bug, and a file without a signature may fail in another way.
+        is_excused = earlier.known_bug(failure) or (earlier.is_advisory and failure.signature.cause.place)
+        if is_excused and earlier.signature is not None:
             return
-        explaining: list[Cause] = []
-        is_duplicate = True
-        for violation in result.violations:
-            if (trial.base.location, violation.key) in self._invalid_checks:
-                continue
-            if not any(each.explains(violation, families) for each in causes):
-                all_causes += self._earlier_causes(failure, violation)
-            causes = [each for each in all_causes if each.can_explain(trial)]
-            related = [each for each in causes if each.covers(violation)]
-            if len(related) >= _MAX_FINDINGS_PER_CHECK:
-                continue
-            if known := [each for each in related if each.explains(violation, families)]:
-                explaining += known
-                continue
-            is_duplicate = False
-            if not self._needs_own_faults(trial, violation):
-                yield from self._confirm(failure, violation, related)
-        if is_duplicate:
-            self._count_duplicate(failure)
-        if explaining and families and (rest := without_triggers(trial, explaining)):
-            # The known bug may hide another one, because a check reports its first violation.
-            self._run_remainder(rest, result.seconds)
+        key = earlier, failure.symptom
+        if key not in self._rechecks:
+            self._rechecks[key] = []
+            self._enqueue(_Urgency.FINDING, failure, partial(self._recheck, earlier, failure))
+        if (waiting := self._rechecks[key]) is not None:
+            waiting.append(failure)
 
-    def _confirm(
-        self, failure: _Failure, violation: TrialViolation, related: list[Cause]
-    ) -> Iterator[Finding]:
-        remark = ""
-        if related:
-            remark = f"{related[0].path} fails the same check, with other faults or symptoms."
-        self._stats.shrinking.append(violation)
-        finding = self._confirmer.confirm(failure.trial, failure.result, violation, remark)
-        self._stats.shrinking.remove(violation)
-        if finding.retraction:
-            key = f"{failure.trial.base.location}: a failure of `{violation.text}`"
-            self._stats.excluded[key] = finding.retraction
+    def _enqueue(
+        self, urgency: _Urgency, failure: Failure, run: Callable[[], None], is_exclusive: bool = True
+    ) -> None:
+        with self._queue_lock:
+            self._queue.append(_Job(urgency, failure.symptom, run, is_exclusive))
+
+    def _queue_remainder(self, failure: Failure, known: Scenario | tuple[str, ...]) -> None:
+        trial = failure.trial
+        if trial.episode is None and not trial.is_at_points and trial.schedule[1:]:
+            run = partial(self._run_remainder, failure, known)
+            self._enqueue(_Urgency.OPTIONAL, failure, run, is_exclusive=False)
+
+    # --- the queued runs --------------------------------------------------------------------------
+
+    def _confirm(self, scenario: Scenario) -> None:
+        with self._lock:
+            if (file := self._ledger.file_of(scenario)) is None or self._is_redundant(scenario):
+                return
+            is_first = not any(each.state is State.CONFIRMED for each in file.scenarios)
+        original = scenario.failure
+        if self._needs_own_faults(original):
             return
-        self._stats.findings.append(finding)
-        # It is unknown which faults a finding needs if it is not shrunk.
-        families = families_of(finding.trial, finding.result) if finding.is_shrunk else frozenset()
-        consequences = frozenset(each.key for each in finding.result.violations)
-        for each in {violation, finding.violation}:
-            cause = Cause(
-                finding.plan.path,
-                each,
-                families,
-                consequences,
-                finding.trial.is_at_points,
-                effects_of(finding.trial) if finding.trial.episode else None,
-                finding.trial.episode is not None,
-            )
-            known = self._causes[failure.trial.base.services]
-            if not any(e.path == cause.path and e.explains(each, families) for e in known):
-                known.append(cause)
-        yield finding
 
-    def _run_remainder(self, trial: Trial, seconds: float) -> None:
-        if self._confirmer.has_time(seconds):
-            try:
-                self.submit(trial, self._confirmer.run(trial, None), is_schedule=False)
-            except InvalidTrialError:
-                # A statement of the scenario depends on a fault that was removed.
-                return
+        def on_repeated(failure: Failure) -> None:
+            with self._lock:
+                self._ledger.report(scenario, failure)
 
-    def _earlier_causes(self, failure: _Failure, violation: TrialViolation) -> Iterator[Cause]:
-        """Yield the findings of earlier hunts that still violate a check. Each is replayed once."""
-        for plan, tree in self._confirmer.store.earlier_findings(failure.trial, violation):
-            if (plan.path, violation.key) in self._rechecked:
-                continue
-            self._rechecked.add((plan.path, violation.key))
-            if not self._confirmer.has_time(failure.result.seconds):
-                return
-            if found := self._confirmer.recheck(failure.trial, plan, violation):
-                self._stats.known_findings[plan.path] = found.text
-                if reason := known_bug_in(tree, found.check):
-                    self._stats.known_bugs[plan.path] = reason
-                # The saved plan has only one check, so it cannot show which others fail with it.
-                others = frozenset(each.key for each in failure.result.violations)
-                triggered = tuple(e for e in walk(tree) if isinstance(e, n.Fault) and e.trigger)
-                families = families_in(triggered or tree)
-                is_idle = any(isinstance(each, n.Over) for each in walk(tree))
-                effects = (
-                    None if triggered else effects_in(tree, failure.trial.base, is_idle=is_idle)
-                )
-                yield Cause(plan.path, found, families, others, bool(triggered), effects)
+        stage = _confirmation_of(original.trial)
+        confirmation = stage(self._confirmer, original, on_repeated, is_first=is_first)
+        self._stats.shrinking.append(original.violation)
+        try:
+            confirmation.run()
+        finally:
+            self._stats.shrinking.remove(original.violation)
+        with self._lock:
+            self._conclude(scenario, confirmation)
+            file = self._ledger.file_of(scenario)
+        if file is not None:
+            self._join_parts(file)
 
-    def _needs_own_faults(self, trial: Trial, violation: TrialViolation) -> bool:
+    def _conclude(self, scenario: Scenario, confirmation: Confirmation) -> None:
+        original, failure = scenario.failure, confirmation.failure
+        if self._ledger.file_of(scenario) is None:
+            return
+        if confirmation.doubt and failure.violation.kind is ResultKind.SUITE_FAILED:
+            why = f"{confirmation.doubt}: {failure.violation.measured}"
+            what = f"{failure.trial.base.location}: a failure of `{failure.violation.text}`"
+            self._stats.withdrawn[what] = why
+            self._ledger.remove(scenario, why)
+            return
+        if failure.advisory is not None and failure.advisory.accepted:
+            self._ledger.remove(scenario, "it is an accepted advisory")
+            self._ledger.add_accepted(failure, scenario.episodes)
+            return
+        signature = failure.signature
+        if signature.cause.place and original.trial.script is not None:
+            # Later hunts meet the step under the name that this one found, not under another.
+            signature = replace(signature, cause=original.signature.cause)
+        occasion = scenario.occasion
+        scenario.failure, scenario.signature, scenario.state = failure, signature, State.CONFIRMED
+        scenario.notes, scenario.catches = confirmation.notes, confirmation.catches
+        self._ledger.update(scenario)
+        if (file := self._ledger.file_of(scenario)) is not None:
+            change = f", now {scenario.occasion}" if scenario.occasion != occasion else ""
+            self._ledger.notice(" ".join((f"{file.path}, {occasion}{change}:", *scenario.notes)))
+        # The smaller scenario may have lost a check that only seemed to fail for the same reason.
+        for each in (original.violation, *original.of_history):
+            if symptom_of(each) not in signature.symptoms:
+                result = replace(original.result, folder=original.result.kept)
+                self._examine(replace(original, result=result, violation=each, others=()))
+
+    def _is_redundant(self, scenario: Scenario) -> bool:
+        """Remove a scenario if another has shrunk to a part of its faults since it was saved."""
+        for file, other in self._ledger.scenarios():
+            is_as_grave = file.advisory is None or scenario.failure.advisory is not None
+            if other.state is State.CONFIRMED and is_as_grave and other.signature.covers(scenario.signature):
+                self._ledger.count_episodes(other, scenario.episodes)
+                self._ledger.remove(scenario, f"the scenario {other.occasion} has its cause")
+                self._queue_remainder(scenario.failure, other)
+                self._stats.duplicates += 1
+                return True
+        return False
+
+    def _needs_own_faults(self, failure: Failure) -> bool:
         """Return whether an inferred check fails without the scenario's own faults, and drop it."""
+        trial, violation = failure.trial, failure.violation
         if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
             return False
         control = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
-        if self._confirmer.run(control, None).reproduced(violation) is None:
+        result = self._confirmer.attempt(control, None, 0.0)
+        if result.reproduced(violation) is None:
             return False
-        reason = "it fails without any fault, so it seems to depend on the scenario's own faults"
-        self._invalid_checks.add((trial.base.location, violation.key))
-        self._stats.excluded[f"{trial.base.location}: `{violation.text}`"] = reason
         self._unresolved.add("excluded", control, f"`{violation.text}`: {violation.measured}")
+        with self._lock:
+            self._invalid_checks.add((trial.base.location, violation.key))
+            self._stats.withdrawn[f"{trial.base.location}: `{violation.text}`"] = _NEEDS_OWN_FAULTS
+            for _, each in [*self._ledger.scenarios()]:
+                if not self._is_valid(each.failure):
+                    self._ledger.remove(each, _NEEDS_OWN_FAULTS)
         return True
 
-    def _count_duplicate(self, failure: _Failure) -> None:
-        location = failure.trial.base.location
-        valid = [
-            e for e in failure.result.violations if (location, e.key) not in self._invalid_checks
-        ]
-        if valid and (failure.is_schedule or failure.trial.is_at_points):
+    def _join_parts(self, file: FindingFile) -> None:
+        """Move the scenarios with other declarations into the file, if they still fail there."""
+        for scenario in [*file.scenarios]:
             with self._lock:
-                self._stats.duplicates += 1
+                is_settled = scenario in file.scenarios and scenario.state is not State.QUEUED
+                before = scenario.plan
+                if not is_settled or (fitted := file.fitted(scenario)) is None:
+                    continue
+                if fitted.text in scenario.passed_as:
+                    continue
+            failure = scenario.failure
+            plan = PlanFile(file.path, fitted.text)
+            result = self._confirmer.attempt(failure.trial, plan, failure.result.seconds)
+            with self._lock:
+                if scenario not in file.scenarios or scenario.plan is not before:
+                    continue
+                if has_symptom(result.violations, failure.symptom):
+                    scenario.plan = fitted
+                    self._ledger.save(file)
+                else:
+                    scenario.passed_as.add(fitted.text)
+                    where = file.path_of(scenario)
+                    self._ledger.notice(f"{file.path}, {scenario.occasion}: it is kept in {where}")
+
+    def _recheck(self, earlier: EarlierScenario, failure: Failure) -> None:
+        """Replay an earlier scenario. If it passes, the failures that it explained are new ones."""
+        trial = replace(failure.trial, stop_at=failure.violation.check)
+        is_refuted = True
+        for _ in range(1 if self._confirmer.deterministic else _REAL_RECHECKS):
+            # An edit may have broken the saved plan, which gives an error. `planc check` reports it.
+            result = self._confirmer.attempt(trial, earlier.plan, failure.result.seconds)
+            shown = (failure.violation, *failure.of_history)
+            has_failed = any(has_symptom(result.violations, symptom_of(each)) for each in shown)
+            if has_failed or result.verdict in UNFINISHED:
+                is_refuted = False
+                break
+        with self._lock:
+            key = earlier, failure.symptom
+            waiting, self._rechecks[key] = self._rechecks[key] or [], None
+            if not is_refuted:
+                return
+            earlier.refuted.add(failure.symptom)
+            self._ledger.remove_earlier(earlier, failure)
+            for each in waiting:
+                self._examine(replace(each, result=replace(each.result, folder=each.result.kept)))
+
+    def _run_remainder(self, failure: Failure, known: Scenario | tuple[str, ...]) -> None:
+        """Run a schedule without the faults of its known cause, which may hide another bug, because
+        a check reports only its first violation.
+        """
+        trial = replace(failure.trial, earlier=())
+        kinds = known.signature.cause.kinds if isinstance(known, Scenario) else known
+        rest = replace(trial, schedule=without_kinds(trial.schedule, set(kinds)))
+        if failure.advisory is not None:
+            rest = next(with_claimed_faults(trial), rest)
+        if rest.schedule not in (trial.schedule, trial.operator_actions):
+            result = self._confirmer.attempt(rest, None, failure.result.seconds)
+            self.submit(rest, result, is_schedule=False)
+
+
+def _confirmation_of(trial: Trial) -> type[Confirmation]:
+    if trial.episode is not None:
+        return EpisodeConfirmation
+    return ScheduleConfirmation if trial.script is None else PointConfirmation

@@ -1,20 +1,21 @@
-"""Store that saves the reproducible failures found by `planc hunt` as plan files."""
+"""The files in which `planc hunt` saves findings, and their reports."""
 
 from __future__ import annotations
 
 import os
 import re
+import shutil
 import textwrap
 import threading
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
-from functools import partial
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.hunt.advisories import Advisory
-from planc.hunt.finding_titles import title_of
+from planc.hunt.finding_text import literal
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX, print_plan
 from planc.hunt.trial import Episode, PlanFile, Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
@@ -24,31 +25,25 @@ from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
-from planc.syntax.traversal import walk, with_fields
-from planc_vocabulary import bundled_libraries
-from planc_vocabulary.result_kinds import ResultKind
 
 DEFAULT_FOLDER = "found"
 """Relative to the project's plans folder."""
 REPLAY_FILE = "hunt-replay.plan"
 """The name under which a finding is compiled before it is complete."""
 _MAX_NAME_LENGTH = 64
-_COMMENT_WIDTH = 96
 
 
 @dataclass(frozen=True)
 class Finding:
-    """A trial that causes a violation, and the plan in which it is saved."""
+    """A symptom that a hunt has met. Its first scenario gives the violation, trial and result."""
 
     plan: PlanFile
+    """An accepted advisory is not saved, so its path and text are empty."""
     violation: TrialViolation
     trial: Trial
     details: tuple[str, ...] = ()
-    """The timeline, and the results of the controls and replays."""
+    """The evidence, the timeline, and the results of the controls and replays."""
     result: TrialResult = field(default_factory=lambda: TrialResult("failed"))
-    is_shrunk: bool = True
-    retraction: str = ""
-    """Why its replays or controls have shown that it is no finding."""
     advisory: Advisory | None = None
     known_bug: str = ""
     """The reason of its `xfail`."""
@@ -56,6 +51,8 @@ class Finding:
     """Whether an earlier hunt has saved it."""
     episodes: tuple[Episode, ...] = ()
     """The episodes of this hunt that it explains."""
+    occasions: tuple[str, ...] = ()
+    """One phrase for each of its causes, such as "when db stalls"."""
 
 
 class FindingStore:
@@ -64,15 +61,17 @@ class FindingStore:
     def __init__(
         self, project: Project, folder: Path | None, command: str, backend: str = "sim"
     ) -> None:
+        self.command = command
         self._backend = backend
         self._project = project
         self._root = project.root.absolute()
-        default = self._root / project.config.plans / DEFAULT_FOLDER
-        self._folder = Path(os.path.abspath(folder)) if folder else default
-        self._command = command
+        self._plans = self._root / project.config.plans
+        self._folder = Path(os.path.abspath(folder)) if folder else self._plans / DEFAULT_FOLDER
         self._written: set[Path] = set()
-        """Every path that this hunt has used, including those of drafts that it has replaced."""
+        """Every path that this hunt has used, including those of files that it has removed."""
         self._lock = threading.Lock()
+        self.library = cache(self._declarations_of)
+        self._own_lint_rules = cache(self._lint_rules_of)
         if not self._folder.is_relative_to(self._root):
             raise UsageError(
                 f"`{folder}` is outside the project", "choose a folder inside the project"
@@ -80,41 +79,26 @@ class FindingStore:
 
     def is_finding(self, plan: str) -> bool:
         header = self._read(self._root / plan)[1].header
-        return header is not None and _literal(header.title).startswith(FINDING_TITLE_PREFIX)
+        return header is not None and literal(header.title).startswith(FINDING_TITLE_PREFIX)
 
-    def earlier_findings(
-        self, trial: Trial, violation: TrialViolation, *, own: bool = False
-    ) -> Iterator[tuple[PlanFile, n.File]]:
-        """Yield the findings of earlier hunts that use the same library and violate the check.
-
-        With `own`, those of this store are included.
-        """
-        libraries = {bundled_libraries.written(use.path) for use in trial.base.uses[:1]} - {
-            trial.base.plan
-        }
+    def earlier_files(self, trial: Trial) -> list[tuple[PlanFile, n.File]]:
+        """Return the plans that an earlier hunt may have saved, wherever the user has put them."""
         with self._lock:
-            paths = set(self._folder_for(trial).glob("*.plan")) - (set() if own else self._written)
-        for plan, tree in map(self._read, sorted(paths)):
-            used = {_literal(each.path) for each in tree.declarations if isinstance(each, n.Use)}
-            # The comment is wrapped at arbitrary points, so white space is ignored.
-            comments = "".join(each.text.removeprefix("#") for each in tree.comments)
-            recorded = "".join(comments.split()).startswith("".join(_headline(violation).split()))
-            if recorded and (libraries <= used or trial.base.plan in used):
-                yield plan, tree
+            paths = {*self._folder_for(trial).glob("*.plan"), *self._plans.rglob("*.plan")}
+            paths -= self._written
+        return [self._read(each) for each in sorted(paths) if each.is_file()]
 
-    def reserve_path(
-        self, trial: Trial, violation: TrialViolation, draft: Finding | None = None
-    ) -> str:
-        """Return a path that is named after the violation and the faults, and is not in use except
-        by the draft of the same finding.
-        """
-        own = self._root / draft.plan.path if draft else None
-        words = re.sub(r"[^a-z0-9]+", " ", title_of(trial, violation).lower())
+    def folder_of(self, trial: Trial) -> str:
+        return self._folder_for(trial).relative_to(self._root).as_posix()
+
+    def reserve_path(self, trial: Trial, title: str) -> str:
+        """Return an unused path that is named after a title."""
+        words = re.sub(r"[^a-z0-9]+", " ", title.lower())
         name = "_".join(textwrap.shorten(words, _MAX_NAME_LENGTH, placeholder="").split())
         name, folder = name or "finding", self._folder_for(trial)
         number, path = 1, folder / f"{name}.plan"
         with self._lock:
-            while path != own and (path in self._written or path.exists()):
+            while path in self._written or path.exists():
                 number += 1
                 path = folder / f"{name}_{number}.plan"
             self._written.add(path)
@@ -125,55 +109,36 @@ class FindingStore:
         path = (self._folder_for(trial) / REPLAY_FILE).relative_to(self._root).as_posix()
         return PlanFile(path, print_plan(trial))
 
-    def format(
-        self,
-        trial: Trial,
-        violation: TrialViolation,
-        path: str,
-        details: Sequence[str] = (),
-        *,
-        catches: bool = True,
-    ) -> Finding:
-        """Return a finding whose plan is formatted and passes lint. `details` are comment lines."""
+    def replay_command(self, path: str, planted_bug: str | None, *, is_advisory: bool) -> str:
         on = "" if self._backend == self._project.config.backend else f" --on {self._backend}"
-        plant = f" --plant {trial.planted_bug}" if trial.planted_bug else ""
-        comments = [
-            *textwrap.wrap(f"{_headline(violation)} {violation.measured}", _COMMENT_WIDTH),
-            *(line for each in details for line in _wrap(each)),
-            f"Found by: {self._command}",
-            f"Replay with: planc run {path}{on}{plant}",
-        ]
-        # On real servers, a seed adds nothing to an episode, which has no random choice.
-        is_pinned = self._backend == "sim" or trial.episode is None
-        allowed = [("fixed-seed", "this seed reproduces the failure")] if is_pinned else []
-        saved = replace(
-            trial, must_serve=trial.must_serve or violation.kind is ResultKind.NOT_SERVING
-        )
-        title = title_of(trial, violation)
-        printed = partial(
-            print_plan, saved, comments, title=title, catches=catches, is_pinned=is_pinned
-        )
-        if rules := self._violated_lint_rules(path, text := printed(allowed)):
-            # A project that does not follow a rule in its own plan needs no excuse in a finding.
-            own = self._violated_lint_rules(
-                trial.base.plan, self._read(self._root / trial.base.plan)[0].text
-            )
-            rules = [each for each in rules if each not in own]
-            text = printed([*allowed, *((rule, "as it was found") for rule in rules)])
-        return Finding(PlanFile(path, text), violation, trial, tuple(details))
+        plant = f" --plant {planted_bug}" if planted_bug else ""
+        return f"planc run {path}{on}{plant}" + (" -- --runxfail" if is_advisory else "")
 
-    def save(self, finding: Finding, replacing: Finding | None = None) -> None:
-        path = self._root / finding.plan.path
+    def report_folder(self, path: str, number: int) -> Path:
+        """Return the folder for the report of a finding's scenario. The first has the number 1."""
+        name = Path(path).stem + (f"-{number}" if number > 1 else "")
+        return self._project.reports(None) / "hunted" / name
+
+    def rules_to_allow(self, plan: PlanFile, base: str) -> Sequence[str] | None:
+        """Return the lint rules that a finding violates, or None if it does not compile."""
+        if not (rules := self._violated_lint_rules(plan.path, plan.text)):
+            return rules
+        # A project that does not follow a rule in its own plan needs no excuse in a finding.
+        return [each for each in rules if each not in self._own_lint_rules(base)]
+
+    def save(self, plan: PlanFile) -> None:
+        path = self._root / plan.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, finding.plan.text)
-            if replacing is not None and replacing.plan.path != finding.plan.path:
-                (self._root / replacing.plan.path).unlink(missing_ok=True)
+            write_atomically(path, plan.text)
         except OSError as error:
-            raise UsageError(f"cannot write `{finding.plan.path}`: {error.strerror}") from error
+            raise UsageError(f"cannot write `{plan.path}`: {error.strerror}") from error
 
-    def remove(self, finding: Finding) -> None:
-        (self._root / finding.plan.path).unlink(missing_ok=True)
+    def remove(self, path: str) -> None:
+        (self._root / path).unlink(missing_ok=True)
+
+    def remove_report(self, path: str, number: int) -> None:
+        shutil.rmtree(self.report_folder(path, number), ignore_errors=True)
 
     def _folder_for(self, trial: Trial) -> Path:
         return (
@@ -185,32 +150,15 @@ class FindingStore:
         plan = PlanFile(Path(os.path.relpath(path, self._root)).as_posix(), text)
         return plan, parse(from_text(text, plan.path))[0]
 
-    def _violated_lint_rules(self, path: str, text: str) -> Sequence[str]:
+    def _declarations_of(self, path: str) -> Sequence[n.Node]:
+        file = self._root / path
+        return self._read(file)[1].declarations if file.suffix == ".plan" and file.is_file() else ()
+
+    def _lint_rules_of(self, path: str) -> Sequence[str]:
+        return self._violated_lint_rules(path, self._read(self._root / path)[0].text) or ()
+
+    def _violated_lint_rules(self, path: str, text: str) -> Sequence[str] | None:
         linted = lint_files(
             str(self._root), [path], selection_of(self._project), texts={path: text}
         )
-        return sorted({each.code for each in linted.found})
-
-
-def known_bug_in(finding: n.File, check: n.Node | None) -> str:
-    """Return the reason of the `xfail` on a finding or on its violated check, if there is one."""
-    for node in walk(finding):
-        match node:
-            case n.Setting(word="xfail", arguments=(n.Text() as reason,)):
-                return " ".join(_literal(reason).split())
-        if (mark := getattr(node, "xfail", None)) and with_fields(node, xfail=None) == check:
-            return " ".join(_literal(mark.reason).split())
-    return ""
-
-
-def _wrap(line: str) -> list[str]:
-    return textwrap.wrap(line, _COMMENT_WIDTH, subsequent_indent=" " * 10, break_on_hyphens=False)
-
-
-def _literal(string: n.Text) -> str:
-    return "".join(part for part in string.parts if isinstance(part, str))
-
-
-def _headline(violation: TrialViolation) -> str:
-    """Return the start of a finding's comment, by which later hunts recognize the finding."""
-    return f"`{violation.text}` did not hold:"
+        return None if list(linted.errors) else sorted({each.code for each in linted.found})

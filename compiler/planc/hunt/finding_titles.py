@@ -1,4 +1,4 @@
-"""The title of a finding, which states the promise that it tests."""
+"""The titles in a finding: the promise that it tests, and the occasion of each scenario."""
 
 from __future__ import annotations
 
@@ -22,15 +22,16 @@ _FAULTS = DESCRIPTIONS | {
     "duplicate": "duplicated packets",
     "reorder": "reordered packets",
 }
+_UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
-def title_of(trial: Trial, violation: TrialViolation) -> str:
-    """Return a sentence such as "site.visit works again after db stalls"."""
-    printer = SyntaxPrinter(trial.base.sources)
-    return f"{_promise(violation)} {_occasion(trial, printer)}"
+def as_title(text: str) -> str:
+    """Replace the characters that a string in a plan cannot hold as they are."""
+    return text.translate(_UNSAFE_IN_TITLE)
 
 
-def _promise(violation: TrialViolation) -> str:
+def promise_of(violation: TrialViolation) -> str:
+    """Return a sentence such as "site.visit works again"."""
     match violation.check:
         case n.Eventually(condition=n.CallOutcome(call=n.ClientCall() as call, form=form)):
             verb = "works again" if form == "ok" else "gives the right answer"
@@ -58,12 +59,14 @@ def _promise(violation: TrialViolation) -> str:
     return violation.text.removeprefix("invariant ").removeprefix("expect ")
 
 
-def _occasion(trial: Trial, printer: SyntaxPrinter) -> str:
-    entries = (each for each in trial.schedule if not each.is_operator_action)
+def occasion_of(trial: Trial, culprit: Trial) -> str:
+    """Return a phrase such as "when db stalls". `culprit` is the round that has failed."""
+    printer = SyntaxPrinter(trial.base.sources)
+    entries = (each for each in culprit.schedule if not each.is_operator_action)
     faults = [e for each in entries for e in walk(each.statements) if isinstance(e, n.Fault)]
     if not faults:
         return "under load"
-    episode = trial.episode
+    episode = culprit.episode
     # A control may have put a milder fault in the place of the incident's.
     if episode is not None and faults[-1].kind in episode.incident.blows[-1].kinds:
         history = " after other incidents" if trial.earlier else ""

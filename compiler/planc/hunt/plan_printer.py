@@ -10,6 +10,7 @@ from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
 from planc.hunt.opening import episode_statements, hurried
+from planc.hunt.finding_titles import as_title
 from planc.hunt.opening_rounds import is_in_rounds
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -27,7 +28,6 @@ FINDING_TITLE_PREFIX = "Found by a hunt: "
 _ITERATIONS = 1000
 """A run that explores failure points decides itself when its loop ends."""
 _OPENING_TIMEOUT = "25min"
-_UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
 def print_plan(
@@ -37,7 +37,7 @@ def print_plan(
     title: str = "",
     *,
     catches: bool = True,
-    is_pinned: bool = True,
+    tags: Sequence[str] = (),
 ) -> str:
     """Return the formatted plan, with `comments` as its first lines.
 
@@ -45,7 +45,7 @@ def print_plan(
     scenario than its base, so it does not inherit `covers`.
     """
     printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
-    text = "\n".join(printer.lines(comments, allowed_rules, title, is_pinned))
+    text = "\n".join(printer.lines(comments, allowed_rules, title, tags))
     return format_source(_without_unused_libraries(text, trial.base.uses))
 
 
@@ -67,11 +67,11 @@ class _PlanPrinter:
         comments: Sequence[str],
         allowed_rules: Sequence[tuple[str, str]],
         title: str,
-        is_pinned: bool,
+        more_tags: Sequence[str],
     ) -> Iterator[str]:
         trial, base, text = self._trial, self._trial.base, self._syntax.text
         covers = [base.covers] if base.covers and not title else []
-        title = (title or base.title).translate(_UNSAFE_IN_TITLE)
+        title = as_title(title or base.title)
         fixed = [*base.settings, *trial.invariants]
         fixed += (e for one in (*trial.earlier, trial) for f in one.schedule for e in f.statements)
         steps = _without_unused(base.steps, fixed)
@@ -91,9 +91,10 @@ class _PlanPrinter:
         tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []
         tags += [IN_ROUNDS] if is_in_rounds(trial) else []
         tags += [NEIGHBOURING_STEPS] if trial.script and trial.schedule else []
+        tags += more_tags
         body += [f"tags {', '.join(tags)}"] if tags else []
         body += [*map(text, base.settings)]
-        body += [f"seed {trial.seed}", f"simulator {trial.simulator}"] if is_pinned else []
+        body += [f"seed {trial.seed}", f"simulator {trial.simulator}"]
         body += [f"timeout {_OPENING_TIMEOUT}"] if trial.episode and trial.earlier else []
         body += [f'allow {rule} "{reason}"' for rule, reason in allowed_rules]
         body += ["", *map(self._syntax.one_line, trial.invariants)]

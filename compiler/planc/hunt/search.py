@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
-from dataclasses import replace
 from enum import Enum, auto
 
 from planc.hunt.base_scenario import BaseScenario
@@ -67,7 +66,7 @@ class Search:
         self.stats.only_points = Part.SCHEDULES not in parts
         runner = self._runner = TrialRunner(executor, budget, self.stats, unresolved)
         confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time)
-        self.triage = Triage(confirmer, self.stats, unresolved, observer)
+        self.triage = Triage(confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied)
         self.schedules = ScheduleStage(bases, runner, self.triage, seed, planted_bug, ranges)
 
         # A run for each fault that the backend lacks would use up a short hunt.
@@ -163,13 +162,10 @@ class Search:
         return result
 
     def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
-        """Run a variant of a failure. If it violates a check for the first time, examine that."""
+        """Run a variant of a failure, which may show a new symptom."""
         result = self._runner.replay(trial, finding)
-        new = self._runner.record(trial, result, RunPurpose.REPLAY)
-        # Some checks may fail only because shrinking has removed a step or load that they need.
-        fragile = trial.base.inferred_checks | trial.base.load_checks
-        new = tuple(each for each in new if each.check not in fragile)
-        # The plan of an earlier finding is not this trial, and it is on record anyway.
+        self._runner.record(trial, result, RunPurpose.REPLAY)
+        # The plan of a saved finding is not this trial, and it is on record anyway.
         if finding is None or finding.path.endswith(REPLAY_FILE):
-            self.triage.submit(trial, replace(result, violations=new), is_schedule=False)
+            self.triage.submit_variant(trial, result)
         return result

@@ -46,6 +46,7 @@ from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
+from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
@@ -74,6 +75,8 @@ def run_once(
     began = time.perf_counter()
     try:
         check_backend_allowed(declaration, options.backend)
+        if HUNT_ADVISORY in declaration.tags and not options.ignore_xfail:
+            raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
         services = [each.service for cluster in declaration.clusters for each in cluster.members]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from planc.cli.console import colored
@@ -12,6 +13,7 @@ from planc.hunt.finding_store import Finding
 from planc.hunt.plurals import plural
 from planc.hunt.stats import HuntStats
 from planc.hunt.summary import progress_line
+from planc_vocabulary.text_sanitizer import sanitize
 
 _LOG_INTERVAL = 60.0
 _TERMINAL_INTERVAL = 0.5
@@ -43,17 +45,35 @@ class HuntProgress:
         """Print a line once, although each run may report it."""
         if text not in self._notices:
             self._notices.add(text)
-            self.clear()
-            print(text, flush=True)
+            self._print(text)
 
     def found(self, finding: Finding, report: Path | None) -> None:
+        self._print("\n".join(_lines_of(finding, report)))
+
+    def _print(self, text: str) -> None:
+        """Workers print from their own threads, so each message is written in one piece."""
         self.clear()
-        print(f"found {finding.plan.path}: `{finding.violation.text}` does not hold", flush=True)
-        for line in (finding.violation.measured, *finding.details):
-            print(f"  {line}", flush=True)
-        if report is not None:
-            print(f"  report: {os.path.relpath(report)}", flush=True)
+        print(sanitize(text) + "\n", end="", flush=True)
 
     def clear(self) -> None:
         if self._interactive:
             print(_CLEAR_LINE, end="", flush=True)
+
+
+def _lines_of(finding: Finding, report: Path | None) -> Iterator[str]:
+    path, advisory = finding.plan.path, finding.advisory
+    failure, occasion = f"`{finding.violation.text}` does not hold", finding.occasions[0]
+    if advisory is not None and advisory.accepted:
+        yield f"accepted advisory {advisory.name}: {failure} {occasion} ({advisory.accepted})"
+    elif finding.known_bug:
+        yield f"known bug {path}: {failure} {occasion} ({finding.known_bug})"
+    elif finding.is_earlier:
+        yield f"{'advisory ' if advisory else ''}found before: {path}: {failure} {occasion}"
+    else:
+        yield f"{'advisory' if advisory else 'found'} {path}: {failure}"
+        lines = [f"{occasion}: {finding.violation.measured}", *finding.details]
+        if advisory is not None:
+            lines += [f"It needs {advisory.description}.", *advisory.advice()]
+        if report is not None:
+            lines.append(f"report: {os.path.relpath(report)}")
+        yield from (f"  {' '.join(line.splitlines())}" for line in lines)

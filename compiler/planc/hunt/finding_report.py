@@ -1,0 +1,44 @@
+"""What the folder of a failed run tells about it: its decisive log lines, and its HTML report."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+from planc_runtime.errors import PlancError
+from planc_runtime.results.failure_text import examples_for, exchange_rows
+from planc_runtime.results.summary import ScenarioSummary
+
+_NODE_DATA = "data"
+
+
+def decisive_lines(run: Path | None) -> list[str]:
+    """Return the logged errors and the failed request with which `planc run` explains a failure."""
+    if run is None or (summary := ScenarioSummary.find(run)) is None:
+        return []
+    lines = [f"log: {each}" for each in summary.logged]
+    for example in examples_for(summary)[:1]:
+        lines += (f"{name}: {text}" for name, text in exchange_rows(example) if example.request)
+    return lines
+
+
+def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:
+    """Replace a report directory by that of one run, and return its page if that is possible."""
+    # Only a hunt that finds something needs the templates.
+    from planc_runtime.report.assemble import assemble
+    from planc_runtime.report.results_reader import SCENARIOS
+
+    if run is None or (summary := ScenarioSummary.find(run)) is None:
+        return None
+    shutil.rmtree(reports, ignore_errors=True)
+    folder = reports / summary.plan / SCENARIOS / run.name
+    try:
+        # The data of the nodes can be large, and no report shows it.
+        shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA))
+        names = {"title": title, "plan_title": title, "replay": replay}
+        summary.model_copy(update=names).write(folder)
+        return assemble(reports).index
+    except (OSError, PlancError):
+        # The finding is saved already, and a full disk must not keep it from being printed.
+        shutil.rmtree(reports, ignore_errors=True)
+        return None
