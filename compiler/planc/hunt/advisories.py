@@ -19,8 +19,13 @@ class Advisory:
     def accept_line(self) -> str:
         return f'allow {self.name} "REASON"'
 
+    def advice(self) -> list[str]:
+        return [f"to accept it, add `{self.accept_line}` to the plan"]
 
-def advisory_of(trial: Trial, result: TrialResult, violation: TrialViolation) -> Advisory | None:
+
+def advisory_of(
+    trial: Trial, result: TrialResult, violation: TrialViolation, *, needs_earlier: bool = False
+) -> Advisory | None:
     """Return None if a failure breaks a promise of the plan."""
     return None
 

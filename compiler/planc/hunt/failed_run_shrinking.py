@@ -90,6 +90,8 @@ def _save(triage: Triage, stats: HuntStats, trial: Trial, result: TrialResult) -
     new = [e.plan for e in stats.findings if not e.is_earlier]
     if changed := [each.path for each in new if each.text != before.get(each.path, "")]:
         return f"shrunk: {', '.join(changed)}"
-    if known := [each.plan.path for each in stats.findings if each.plan.path in filter(None, paths)]:
+    if known := [
+        each.plan.path for each in stats.findings if each.plan.path in filter(None, paths)
+    ]:
         return f"found before: {', '.join(known)}"
     return "not shrunk: it is an accepted advisory, or it fails without any fault"

@@ -66,11 +66,10 @@ class Triage:
         self._ledger = Ledger(confirmer.store, stats.findings, observer)
         self._history = History(confirmer.store)
         self._lock = threading.RLock()
-        """Guards the ledger. It is held while a file or a report is written, but not during a run."""
+        """Guards the ledger. It is held while files are written, but never during a run."""
         self._queue_lock = threading.Lock()
         self._queue: list[_Job] = []
         self._running: list[_Job] = []
-        self._submitted: dict[Scenario, Trial] = {}
         self._rechecks: dict[tuple[EarlierScenario, Symptom], list[Failure] | None] = {}
         """The failures that wait for the replay of an earlier scenario, or None after it."""
         self._invalid_checks: set[tuple[str, ViolationKey]] = set()
@@ -92,11 +91,9 @@ class Triage:
         if not result.violations:
             return []
         with self._lock:
-            before = {each for _, each in self._ledger.scenarios() if each.state is State.UNCONFIRMED}
-            known = len(self._submitted)
             failures = [each for each in failures_of(trial, result) if self._is_valid(each)]
             paths = [self._examine(each, confirm=confirm, replaces=replaces) for each in failures]
-            is_new = len(self._submitted) > known or any(e.state is State.QUEUED for e in before)
+            is_new = any(each.failure.trial is trial for _, each in self._ledger.scenarios())
             if failures and not (is_new or replaces) and (is_schedule or trial.is_at_points):
                 self._stats.duplicates += 1
         return paths
@@ -169,7 +166,6 @@ class Triage:
             scenario.failure, scenario.signature, scenario.state = failure, failure.signature, state
             self._ledger.update(scenario)
             self._ledger.report(scenario, failure)
-        self._submitted[scenario] = failure.trial
         file = self._ledger.file_of(scenario)
         assert file is not None
         if confirm:
@@ -208,7 +204,7 @@ class Triage:
             if each.state is not State.UNCONFIRMED or each.failure.symptom != failure.symptom:
                 continue
             has_place = failure.signature.cause.place and each.signature == failure.signature
-            if self._submitted[each] is replaces or has_place:
+            if each.failure.trial is replaces or has_place:
                 return each
         return None
 
@@ -241,7 +237,9 @@ class Triage:
         self._queue_remainder(failure, earlier.kinds)
         # `planc run` fails once a known bug is fixed. Any other file may be the regression test of
         # a fixed bug, and a file without a signature may fail in another way.
-        is_excused = earlier.known_bug(failure) or (earlier.is_advisory and failure.signature.cause.place)
+        is_excused = earlier.known_bug(failure) or (
+            earlier.is_advisory and failure.signature.cause.place
+        )
         if is_excused and earlier.signature is not None:
             return
         key = earlier, failure.symptom
@@ -252,7 +250,11 @@ class Triage:
             waiting.append(failure)
 
     def _enqueue(
-        self, urgency: _Urgency, failure: Failure, run: Callable[[], None], is_exclusive: bool = True
+        self,
+        urgency: _Urgency,
+        failure: Failure,
+        run: Callable[[], None],
+        is_exclusive: bool = True,
     ) -> None:
         with self._queue_lock:
             self._queue.append(_Job(urgency, failure.symptom, run, is_exclusive))
@@ -326,7 +328,11 @@ class Triage:
         """Remove a scenario if another has shrunk to a part of its faults since it was saved."""
         for file, other in self._ledger.scenarios():
             is_as_grave = file.advisory is None or scenario.failure.advisory is not None
-            if other.state is State.CONFIRMED and is_as_grave and other.signature.covers(scenario.signature):
+            if (
+                other.state is State.CONFIRMED
+                and is_as_grave
+                and other.signature.covers(scenario.signature)
+            ):
                 self._ledger.count_episodes(other, scenario.episodes)
                 self._ledger.remove(scenario, f"the scenario {other.occasion} has its cause")
                 self._queue_remainder(scenario.failure, other)
@@ -381,7 +387,7 @@ class Triage:
         trial = replace(failure.trial, stop_at=failure.violation.check)
         is_refuted = True
         for _ in range(1 if self._confirmer.deterministic else _REAL_RECHECKS):
-            # An edit may have broken the saved plan, which gives an error. `planc check` reports it.
+            # A plan that an edit has broken gives an error here. `planc check` reports that.
             result = self._confirmer.attempt(trial, earlier.plan, failure.result.seconds)
             shown = (failure.violation, *failure.of_history)
             has_failed = any(has_symptom(result.violations, symptom_of(each)) for each in shown)

@@ -99,7 +99,9 @@ class FindingFile:
         own, other = (each and each.name for each in (self.advisory, failure.advisory))
         signatures = (each.signature for each in self.scenarios)
         services = failure.signature.services
-        has_symptom = any(e.services == services and failure.symptom in e.symptoms for e in signatures)
+        has_symptom = any(
+            e.services == services and failure.symptom in e.symptoms for e in signatures
+        )
         return own == other and has_symptom and self._store.folder_of(failure.trial) == self._folder
 
     def add(self, scenario: Scenario) -> None:
@@ -108,7 +110,9 @@ class FindingFile:
         self.scenarios.append(scenario)
 
     def path_of(self, scenario: Scenario) -> str:
-        return next(p for p, part in zip(self._paths, self._parts, strict=False) if scenario in part)
+        return next(
+            p for p, part in zip(self._paths, self._parts, strict=False) if scenario in part
+        )
 
     def replay_command(self, scenario: Scenario) -> str:
         path, bug = self.path_of(scenario), scenario.failure.trial.planted_bug
@@ -206,7 +210,7 @@ class FindingFile:
         further = self._paths[1 : len(self._parts)] if path == self.path else []
         remarks = [self._remark] if self._remark else []
         if self.advisory is not None:
-            remarks += [f"It is an advisory: it needs {self.advisory.description}."]
+            remarks += [f"This is an advisory: {self.advisory.description}."]
             remarks += self.advisory.advice()
         remarks += (f"More scenarios, with other declarations, are in {e}." for e in further)
         heading = [

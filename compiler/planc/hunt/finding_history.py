@@ -138,7 +138,7 @@ def _scenarios_in(file: PlanFile, tree: n.File) -> Iterator[EarlierScenario]:
     for node in tree.declarations:
         if isinstance(node, n.Scenario):
             own = [each for at, each in signatures.items() if start <= at < node.span.end]
-            # A scenario that the user has added to a finding has no signature, and explains nothing.
+            # A scenario that the user has added has no signature, and explains nothing.
             if own or not signatures:
                 yield EarlierScenario(file, tree, node, own[-1] if own else None)
         start = node.span.end

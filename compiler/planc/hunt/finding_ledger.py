@@ -73,7 +73,7 @@ class Ledger:
         if (file.advisory and file.advisory.name) == (advisory and advisory.name):
             self.save(file)
             return
-        kind = f"an advisory, which needs {advisory.description}" if advisory else "a finding"
+        kind = f"an advisory ({advisory.name})" if advisory else "a finding"
         self.notice(f"{file.path}: the failure {scenario.occasion} has turned out to be {kind}")
         report = self._store.report_folder(file.path, scenario.number) / "index.html"
         if file.scenarios == [scenario]:
@@ -143,7 +143,9 @@ class Ledger:
     def remove_earlier(self, scenario: EarlierScenario, failure: Failure) -> None:
         self._met_again[scenario.file.path].pop((scenario, failure.symptom), None)
         self._publish_earlier(scenario.file.path)
-        self.notice(f"{scenario.file.path} no longer fails in this way, so the failure is a new one")
+        self.notice(
+            f"{scenario.file.path} no longer fails in this way, so the failure is a new one"
+        )
 
     def _publish_earlier(self, path: str) -> None:
         entries = [*self._met_again[path].values()]

@@ -84,9 +84,11 @@ class FindingStore:
     def earlier_files(self, trial: Trial) -> list[tuple[PlanFile, n.File]]:
         """Return the plans that an earlier hunt may have saved, wherever the user has put them."""
         with self._lock:
-            paths = {*self._folder_for(trial).glob("*.plan"), *self._plans.rglob("*.plan")}
-            paths -= self._written
-        return [self._read(each) for each in sorted(paths) if each.is_file()]
+            near = {*self._folder_for(trial).glob("*.plan")}
+            paths = {*near, *self._plans.rglob("*.plan")} - self._written
+        prefix = FINDING_TITLE_PREFIX.encode()
+        files = (each for each in sorted(paths) if each.is_file())
+        return [self._read(each) for each in files if each in near or prefix in each.read_bytes()]
 
     def folder_of(self, trial: Trial) -> str:
         return self._folder_for(trial).relative_to(self._root).as_posix()

@@ -88,7 +88,9 @@ def join(
     return format_source("\n\n".join(filter(None, blocks)) + "\n")
 
 
-def fit_beside(plan: ScenarioPlan, others: Sequence[ScenarioPlan], library: Library) -> ScenarioPlan:
+def fit_beside(
+    plan: ScenarioPlan, others: Sequence[ScenarioPlan], library: Library
+) -> ScenarioPlan:
     """Rename the workloads that other plans define differently, and move such clusters into the
     scenario. Names determine random choices, so the result may no longer fail.
     """

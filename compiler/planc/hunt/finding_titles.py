@@ -5,13 +5,22 @@ from __future__ import annotations
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialViolation
-from planc.hunt.unclaimed_faults import DESCRIPTIONS
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
-_FAULTS = DESCRIPTIONS | {
+_FAULTS = {
+    "crash": "a crash",
+    "skew": "clock skew",
+    "lose_unsynced": "a power cut",
+    "fill_disk": "a full disk",
+    "fail_fsync": "a failed sync",
+    "cut_silently": "a connection that dies silently",
+    "cut_mid_reply": "a reply that is cut short",
+    "move_name": "a name that moves",
+    "hang_up": "a caller that hangs up",
+    "crash_child": "the death of a child process",
     **dict.fromkeys(("partition", "partition_one_way", "bridge", "isolate"), "a partition"),
     **dict.fromkeys(("restart", "stop"), "a restart"),
     "pause": "a stall",

@@ -23,10 +23,7 @@ def describe_lost_files(
 
     The finding keeps its whole power cut, because a fix may give the files other names.
     """
-    # The points stage tries a power cut only where a crash has passed.
-    if trial.script is None and fails(
-        _with_power_cuts(trial, kind="crash", pattern=None, amount=None)
-    ):
+    if fails(_with_power_cuts(trial, kind="crash", pattern=None, amount=None)):
         return "It also fails with a crash in place of the power cut."
     files = list(dict.fromkeys(each.path for each in changes))
     kept = fewest(files, lambda some: fails(_losing_only(trial, some)))

@@ -66,7 +66,9 @@ class Search:
         self.stats.only_points = Part.SCHEDULES not in parts
         runner = self._runner = TrialRunner(executor, budget, self.stats, unresolved)
         confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time)
-        self.triage = Triage(confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied)
+        self.triage = Triage(
+            confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied
+        )
         self.schedules = ScheduleStage(bases, runner, self.triage, seed, planted_bug, ranges)
 
         # A run for each fault that the backend lacks would use up a short hunt.

@@ -67,7 +67,8 @@ class HuntStats:
     old_programs: set[str] = field(default_factory=set)
     build_failure: str = ""
     """The message and the output of a failed build, which ends the hunt."""
-
+    withdrawn: dict[str, str] = field(default_factory=dict)
+    """The failures that have not become an entry of `findings`, each with the reason."""
     is_strict: bool = False
     """Whether advisories fail the hunt."""
 

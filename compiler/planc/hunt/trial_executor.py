@@ -18,7 +18,6 @@ from typing import Protocol
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
 from planc.hunt.admission import Admission, Priority
-from planc.hunt.finding_store import Finding
 from planc.hunt.host_load import HostLoad
 from planc.hunt.opening_rounds import round_ends
 from planc.hunt.plan_printer import print_plan, repeated_loads
@@ -47,8 +46,6 @@ from planc_vocabulary.system_calls.paths import relative_path
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
-_REPORT_ATTEMPTS = 5
-"""The number of runs in which a finding on real servers may fail again for its report."""
 
 
 class TrialExecutor(Protocol):
@@ -153,20 +150,10 @@ class LocalTrialExecutor:
             # The trial may need the project's pytest settings, such as `pythonpath`.
             result = self._run(trial, plan, request, is_replay, cancel)
             self._without_pytest = result.verdict == "error"
+        if result.violations and result.folder is not None:
+            # The report of a finding quotes the plan, which is not on disk.
+            (result.folder / "source.plan").write_text(plan.text, encoding="utf-8")
         return result
-
-    def write_report(self, finding: Finding, cancel: Cancel = never) -> Path | None:
-        """Run a finding as `planc run` does until it fails, and return the page of its report."""
-        reports = self._project.reports(None) / "hunted" / Path(finding.plan.path).stem
-        request = self._prepare(
-            finding.plan, self._scratch / reports.name, finding.trial.planted_bug
-        )
-        request = replace(request, reports=reports, render_reports=True)
-        for _ in range(1 if self.backend == "sim" else _REPORT_ATTEMPTS):
-            if self._run(finding.trial, finding.plan, request, True, cancel).violations:
-                return reports / "index.html"
-        shutil.rmtree(reports, ignore_errors=True)
-        return None
 
     def _prepare(self, plan: PlanFile, folder: Path, planted_bug: str | None) -> RunRequest:
         folder.mkdir(parents=True, exist_ok=True)
@@ -203,7 +190,7 @@ class LocalTrialExecutor:
 
         def start() -> TrialResult:
             # A repetition must not replace the logs of a violation that it does not reproduce.
-            is_first = not next(attempts) or request.render_reports
+            is_first = not next(attempts)
             reports = request.reports if is_first else request.reports.with_name("again")
             return self._execute(trial, plan, replace(request, reports=reports), is_replay, on_tick)
 

@@ -73,7 +73,7 @@ def _lines_of(finding: Finding, report: Path | None) -> Iterator[str]:
         yield f"{'advisory' if advisory else 'found'} {path}: {failure}"
         lines = [f"{occasion}: {finding.violation.measured}", *finding.details]
         if advisory is not None:
-            lines += [f"It needs {advisory.description}.", *advisory.advice()]
+            lines += [f"This is an advisory: {advisory.description}.", *advisory.advice()]
         if report is not None:
             lines.append(f"report: {os.path.relpath(report)}")
         yield from (f"  {' '.join(line.splitlines())}" for line in lines)
