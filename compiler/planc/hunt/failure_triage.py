@@ -315,9 +315,12 @@ class Triage:
         scenario.failure, scenario.signature, scenario.state = failure, signature, State.CONFIRMED
         scenario.notes, scenario.catches = confirmation.notes, confirmation.catches
         self._ledger.update(scenario)
-        if (file := self._ledger.file_of(scenario)) is not None:
-            change = f", now {scenario.occasion}" if scenario.occasion != occasion else ""
-            self._ledger.notice(" ".join((f"{file.path}, {occasion}{change}:", *scenario.notes)))
+        file = self._ledger.file_of(scenario)
+        assert file is not None
+        if scenario is file.scenarios[0]:
+            self._ledger.notice(" ".join((f"{file.path}, {scenario.occasion}:", *scenario.notes)))
+        elif scenario.occasion != occasion:
+            self._ledger.notice(f"{file.path}, {scenario.occasion}: the scenario is now smaller.")
         # The smaller scenario may have lost a check that only seemed to fail for the same reason.
         for each in (original.violation, *original.of_history):
             if symptom_of(each) not in signature.symptoms:
