@@ -11,6 +11,7 @@ from tests.hunt.schedules import fault
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.plan_printer import print_plan
@@ -22,6 +23,7 @@ from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan, local_executor
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project, write_modules
 from planc.runner.report_dir import scratch_dir
 from planc.scaffold.system_project import starters
@@ -174,7 +176,11 @@ def test_an_intermittent_failure_is_a_finding_that_states_its_rate(read, determi
 
     confirmer = Confirmer(run, FindingStore(Project.find(), None, "", "local"), deterministic)
     trial = Trial(base, (fault(500, 500, "crash", "n1"),), 2000, 1)
-    finding = confirmer.confirm(trial, TrialResult("failed", (violation,)), violation)
+    stats = HuntStats()
+    triage = Triage(confirmer, stats, UnresolvedSchedules())
+    triage.submit(trial, TrialResult("failed", (violation,)))
+    triage.confirm_next()
+    [finding] = stats.findings
 
     assert f"It failed in {'1 of 3' if deterministic else '5 of 10'} runs" in finding.plan.text
 

@@ -10,8 +10,9 @@ import pytest
 from tests.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.episode_confirmation import suspects
+from planc.hunt.failure_grouping import failures_of
 from planc.hunt.finding_store import FindingStore
-from planc.hunt.opening import suspects
 from planc.hunt.opening_rounds import undecided_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Search
@@ -113,20 +114,17 @@ def test_a_declared_fault_model_turns_the_unclaimed_incidents_off():
 
 
 def test_a_failure_hides_no_other_and_is_examined_after_the_opening():
-    causes = {"db stalls", "cache stalls", "db resets its connections"}
-    broken = {*causes, "db restarts"}
+    broken = {"db stalls", "cache stalls", "db resets its connections", "db restarts"}
     stats, trials, summary = hunt(lambda e: failed() if place(e) in broken else PASSED, 9)
 
-    assert {place(each.trial) for each in stats.findings} >= causes
-    assert not any(each.trial.earlier for each in stats.findings)
+    [finding] = stats.findings
+    assert set(finding.occasions) == {f"when {each}" for each in broken}
     assert summary.count("FAILED") == len(broken)
     assert not stats.opening.missing()
     is_opening = [each.reports_rounds and not each.episode.is_late for each in trials]
     assert is_opening == sorted(is_opening, reverse=True)
-    assert (len(stats.findings), stats.duplicates) == (3, 1)
-    for each in stats.findings:
-        assert f'scenario "x when {place(each.trial)}"' in each.plan.text
-        assert not re.search(r"(?m)^ *(allow|seed)", each.plan.text)
+    for each in broken:
+        assert f'scenario "x when {each}"' in finding.plan.text
 
 
 def test_an_incomplete_opening_prevents_status_0_and_says_what_it_needs():
@@ -208,11 +206,11 @@ def test_only_a_load_that_was_too_short_is_made_up_for(results, undecided):
     assert [*undecided_in_rounds(summary)] == undecided
 
 
-def test_dependencies_whose_nodes_have_the_same_name_get_a_finding_each():
+def test_dependencies_whose_nodes_have_the_same_name_get_a_scenario_each():
     plan = PLAN.replace(" as db1", "").replace(" as cache1", "")
     broken = {"db stalls", "cache stalls"}
     stats, _, _ = hunt(lambda e: failed() if place(e) in broken else PASSED, 2, plan=plan)
-    assert {place(each.trial) for each in stats.findings} == broken
+    assert {each.removeprefix("when ") for each in stats.findings[0].occasions} == broken
 
 
 def test_a_control_that_fails_without_faults_is_its_own_only_suspect():
@@ -220,4 +218,5 @@ def test_a_control_that_fails_without_faults_is_its_own_only_suspect():
     control = replace(trials[0], schedule=(), earlier=())
 
     assert control.episode is not None
-    assert list(suspects(control)) == [control]
+    [failure] = failures_of(control, failed())
+    assert list(suspects(failure)) == [control]

@@ -211,23 +211,24 @@ def test_catches_needs_a_control_that_passes(without_bug: TrialResult, note: str
 
 
 def test_a_finding_does_not_mask_a_bug_that_needs_other_faults() -> None:
-    stats = hunt(lambda e: failed() if kinds(e) & {"crash", "pause", "slow"} else PASSED, 12)
-    needed = [kinds(each.trial) for each in stats.findings]
-    assert sorted("crash" in each for each in needed) == [False, True]
+    def rule(trial: Trial) -> TrialResult:
+        return failed() if kinds(trial) & {"crash", "pause", "slow"} else PASSED
+
+    stats = hunt(rule, 12)
+    [finding] = stats.findings
+    assert sorted("a crash" in each for each in finding.occasions) == [False, True]
     assert stats.duplicates
     assert stats.purposes[RunPurpose.SCHEDULE] == 12
 
-    again = hunt(lambda e: failed() if kinds(e) & {"crash", "pause", "slow"} else PASSED, 12)
-    assert (again.findings, len(again.known_findings), len(saved())) == ([], 2, 2)
+    texts = saved()
+    again = hunt(rule, 12)
+    assert all(each.is_earlier for each in again.gate_failures)
+    assert (bool(again.gate_failures), saved()) == (True, texts)
 
-    for path, status in zip(map(Path, again.known_findings), (1, 3), strict=True):
+    for path in (Path(each.plan.path) for each in again.findings):
         path.write_text(re.sub(r"(?m)^scenario .*", '\\g<0>\n  xfail "BUG-7"', path.read_text()))
-        assert (
-            exit_status(
-                hunt(lambda e: failed() if kinds(e) & {"crash", "pause", "slow"} else PASSED, 12)
-            )
-            == status
-        )
+    known = hunt(rule, 12)
+    assert ({each.known_bug for each in known.findings}, known.gate_failures) == ({"BUG-7"}, [])
 
 
 def test_a_finding_does_not_mask_another_symptom_and_first_stops_at_it() -> None:
@@ -236,7 +237,7 @@ def test_a_finding_does_not_mask_another_symptom_and_first_stops_at_it() -> None
 
     assert hunt(rule, 8, first=True).purposes[RunPurpose.SCHEDULE] == 1
     stats = hunt(rule, 8)
-    assert len(stats.findings) + len(stats.known_findings) == 2
+    assert len(stats.findings) == 2
 
 
 @pytest.mark.parametrize(

@@ -13,14 +13,17 @@ import pytest
 from planc.cli.main import main
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.failure_confirmation import Confirmer
+from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.stack_schedules import stack_schedule
+from planc.hunt.stats import HuntStats
 from planc.hunt.syntax_node_helpers import words_in
 from planc.hunt.trial import PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
 
 STACK = """plan "A stack"
@@ -178,7 +181,11 @@ def test_a_real_failure_keeps_the_full_length_of_the_fault_that_it_needs(stack) 
 
     store = FindingStore(Project.find(), None, "planc hunt")
     failed = TrialResult("failed", (violation,))
-    finding = Confirmer(run, store, deterministic=False).confirm(trial, failed, violation)
+    stats = HuntStats()
+    triage = Triage(Confirmer(run, store, deterministic=False), stats, UnresolvedSchedules())
+    triage.submit(trial, failed)
+    triage.confirm_next()
+    [finding] = stats.findings
 
     assert finding.trial.schedule == (needed,)
     assert "It failed in 3 of 3 runs." in finding.plan.text

@@ -12,6 +12,7 @@ from functools import partial
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.failure_confirmation import Confirmer, Run
+from planc.hunt.failure_signature import symptom_of
 from planc.hunt.failure_triage import Triage
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.run_to_trial_converter import trial_from_run
@@ -84,14 +85,14 @@ def _shrink(
 
 def _save(triage: Triage, stats: HuntStats, trial: Trial, result: TrialResult) -> str:
     before = {each.plan.path: each.plan.text for each in stats.findings}
-    paths = triage.submit(trial, result)
+    triage.submit(trial, result)
     while triage.confirm_next():
         pass
     new = [e.plan for e in stats.findings if not e.is_earlier]
     if changed := [each.path for each in new if each.text != before.get(each.path, "")]:
         return f"shrunk: {', '.join(changed)}"
-    if known := [
-        each.plan.path for each in stats.findings if each.plan.path in filter(None, paths)
-    ]:
-        return f"found before: {', '.join(known)}"
+    symptoms = set(map(symptom_of, result.violations))
+    known = [e.plan.path for e in stats.findings if symptom_of(e.violation) in symptoms]
+    if any(known):
+        return f"found before: {', '.join(filter(None, known))}"
     return "not shrunk: it is an accepted advisory, or it fails without any fault"

@@ -24,7 +24,6 @@ from planc.hunt.syntax_node_helpers import names_in
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.syntax import nodes as n
-from planc_runtime.history.verdict import Concern
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -100,4 +99,4 @@ def _follows_outage(violation: TrialViolation) -> bool:
     check = violation.check
     awaits_leader = isinstance(check, n.Eventually) and "leaders" in names_in(check)
     is_suite = violation.kind is ResultKind.SUITE_FAILED
-    return awaits_leader or is_suite or violation.concern == Concern.SERVICE
+    return awaits_leader or is_suite or violation.concern == "service"

@@ -83,20 +83,20 @@ class Triage:
         is_schedule: bool = True,
         confirm: bool = True,
         replaces: Trial | None = None,
-    ) -> list[str]:
-        """Save and print the failures of a run whose folder is still valid. Return their paths.
+    ) -> None:
+        """Save and print the failures of a run whose folder is still valid.
 
         `replaces` is a trial that was submitted with `confirm=False`, and that this one reduces.
         """
         if not result.violations:
-            return []
+            return
         with self._lock:
             failures = [each for each in failures_of(trial, result) if self._is_valid(each)]
-            paths = [self._examine(each, confirm=confirm, replaces=replaces) for each in failures]
+            for each in failures:
+                self._examine(each, confirm=confirm, replaces=replaces)
             is_new = any(each.failure.trial is trial for _, each in self._ledger.scenarios())
             if failures and not (is_new or replaces) and (is_schedule or trial.is_at_points):
                 self._stats.duplicates += 1
-        return paths
 
     def submit_variant(self, trial: Trial, result: TrialResult) -> None:
         """Examine the run of a confirmation for symptoms that the hunt has not met yet."""
@@ -135,28 +135,27 @@ class Triage:
 
     def _examine(
         self, failure: Failure, *, confirm: bool = True, replaces: Trial | None = None
-    ) -> str:
-        """Record a failure, and return the path of the file that has its scenario."""
+    ) -> None:
         draft = self._draft_of(failure, replaces) if confirm else None
         if failure.advisory is not None and failure.advisory.accepted:
             self._ledger.add_accepted(failure, episodes_of(failure))
             self._queue_remainder(failure, ())
-            path, reason = "", "it is an accepted advisory"
+            reason = "it is an accepted advisory"
         elif (earlier := self._earlier_scenario(failure)) is not None:
             self._meet_again(earlier, failure)
-            path, reason = earlier.file.path, f"{earlier.file.path} has its cause"
+            reason = f"{earlier.file.path} has its cause"
         elif (found := self._scenario_for(failure, draft)) is not None:
             file, scenario = found
             self._ledger.count_episodes(scenario, episodes_of(failure))
             self._queue_remainder(failure, scenario)
-            path, reason = file.path, f"another scenario of {file.path} has its cause"
+            reason = f"another scenario of {file.path} has its cause"
         else:
-            return self._save(failure, draft, confirm=confirm).path
+            self._save(failure, draft, confirm=confirm)
+            return
         if draft is not None:
             self._ledger.remove(draft, reason)
-        return path
 
-    def _save(self, failure: Failure, draft: Scenario | None, *, confirm: bool) -> FindingFile:
+    def _save(self, failure: Failure, draft: Scenario | None, *, confirm: bool) -> None:
         state = State.QUEUED if confirm else State.UNCONFIRMED
         if draft is None:
             scenario = Scenario(failure, failure.signature, state, episodes=episodes_of(failure))
@@ -177,7 +176,6 @@ class Triage:
             self._enqueue(urgency, failure, partial(self._confirm, scenario), is_exclusive)
         else:
             self._enqueue(_Urgency.OPTIONAL, failure, partial(self._join_parts, file))
-        return file
 
     def _is_valid(self, failure: Failure) -> bool:
         return (failure.trial.base.location, failure.violation.key) not in self._invalid_checks

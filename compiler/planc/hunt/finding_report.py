@@ -25,13 +25,12 @@ def decisive_lines(run: Path | None) -> list[str]:
 def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:
     """Replace a report directory by that of one run, and return its page if that is possible."""
     # Only a hunt that finds something needs the templates.
-    from planc_runtime.report.assemble import assemble
-    from planc_runtime.report.results_reader import SCENARIOS
+    from planc_runtime.report import assemble
 
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
     shutil.rmtree(reports, ignore_errors=True)
-    folder = reports / summary.plan / SCENARIOS / run.name
+    folder = reports / summary.plan / run.parent.name / run.name
     try:
         # The data of the nodes can be large, and no report shows it.
         shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA))

@@ -95,7 +95,7 @@ def fit_beside(
     scenario. Names determine random choices, so the result may no longer fail.
     """
     taken: Mapping[object, n.Node] = dict(e for other in others for e in _meanings(other, library))
-    names = {*taken, *names_in(plan.tree.declarations)}
+    names = {*map(str, taken), *names_in(plan.tree.declarations)}
     edits: list[tuple[int, int, str]] = []
     scenario = plan.tree.declarations[-1]
     assert isinstance(scenario, n.Scenario)
