@@ -20,8 +20,8 @@ from planc.diff.change import (
 from planc.diff.change_collector import Differ, Scope
 from planc.diff.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS, SEVERITIES
-from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY, SERVES_AGAIN
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0

@@ -25,7 +25,7 @@ def decisive_lines(run: Path | None) -> list[str]:
 def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:
     """Replace a report directory by that of one run, and return its page if that is possible."""
     # Only a hunt that finds something needs the templates.
-    from planc_runtime.report import assemble
+    from planc_runtime.report import analyze, render
 
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
@@ -36,7 +36,7 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
         shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA))
         names = {"title": title, "plan_title": title, "replay": replay}
         summary.model_copy(update=names).write(folder)
-        return assemble(reports).index
+        return render(analyze(reports)).index
     except (OSError, PlancError):
         # The finding is saved already, and a full disk must not keep it from being printed.
         shutil.rmtree(reports, ignore_errors=True)

@@ -77,7 +77,7 @@ def occasion_of(trial: Trial, culprit: Trial) -> str:
         return "under load"
     episode = culprit.episode
     # A control may have put a milder fault in the place of the incident's.
-    if episode is not None and faults[-1].kind in episode.incident.blows[-1].kinds:
+    if episode is not None and faults[-1].kind in episode.incident.faults[-1].kinds:
         history = " after other incidents" if trial.earlier else ""
         return f"when {episode.victim} {episode.incident.name}{history}"
     kinds = dict.fromkeys(_FAULTS.get(each.kind, each.kind.replace("_", " ")) for each in faults)

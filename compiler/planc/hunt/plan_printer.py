@@ -9,8 +9,8 @@ from itertools import groupby, pairwise
 from planc.format import format_source
 from planc.hunt.base_scenario import LibraryUse, Load, Step
 from planc.hunt.fault_schedule import Schedule, ScheduledFault
-from planc.hunt.opening import episode_statements, hurried
 from planc.hunt.finding_titles import as_title
+from planc.hunt.opening import episode_statements, hurried
 from planc.hunt.opening_rounds import is_in_rounds
 from planc.hunt.syntax_node_helpers import CALLS, GENERATED, declared_name, duration, names_in
 from planc.hunt.syntax_printer import SyntaxPrinter
