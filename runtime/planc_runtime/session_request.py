@@ -79,8 +79,8 @@ class SessionRequest:
     See also `ANY_CHECK`."""
     points: str | None = None
     """The file of an `Exploration` of failure points, which the run continues."""
-    quick_until: int | None = None
-    """A line of the plan. The invariants across services before it end as soon as they hold."""
+    watch: float | None = None
+    """The most seconds for which an invariant across services is watched once it holds."""
     run_id: str = ""
     """Sessions with the same id share their builds and pulls."""
     hold_fd: int | None = None

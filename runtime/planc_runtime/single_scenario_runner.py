@@ -48,7 +48,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         allow_hosts=tuple(request.allow_hosts),
         progress=None if request.backend == "sim" else report_builds,
         stop_at=request.stop_at,
-        quick_until=request.quick_until,
+        watch=request.watch,
         points=Path(request.points) if request.points else None,
     )
     module = import_generated(module_path.resolve())

@@ -76,7 +76,9 @@ def run(scenarios: dict[str, Any], name: str) -> tuple[ScenarioSummary, Path]:
 
 def in_hunt(folder: Path) -> TrialResult:
     base = SimpleNamespace(inferred_checks=())
-    trial: Any = SimpleNamespace(schedule=(), script=None, base=base, reports_rounds=False)
+    trial: Any = SimpleNamespace(
+        schedule=(), script=None, base=base, reports_rounds=False, episode=None, earlier=()
+    )
     outcome: Any = ScenarioSummary.read(folder)
     return read_trial_result(trial, PlanFile(PLAN, Path(PLAN).read_text()), outcome, folder)
 

@@ -307,9 +307,9 @@ def test_schedules_share_a_real_cluster_and_a_failure_is_shrunk_to_its_own() -> 
         rounds = [*trial.earlier, trial]
         if not culprit and len(rounds) > 3:
             culprit.append(rounds[2].schedule[0])
-        faults = [each for one in rounds for each in one.schedule]
-        hit = [index for index, each in enumerate(faults, 1) if each in culprit]
-        return failed(fault_count=hit[0]) if hit else PASSED
+        hit = [at for at, each in enumerate(rounds) if set(each.schedule) & set(culprit)]
+        passed = (Round(Outcome.PASSED),) * min(hit, default=0)
+        return failed(rounds=(*passed, Round(Outcome.FAILED))) if hit else PASSED
 
     culprit: list[object] = []
     executor = Executor(rule)

@@ -198,7 +198,7 @@ def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
         "repeat": 3, "stretch": 1.5, "coverage": True, "new_baseline": True, "phase": 2,
         "phase_tags": "slow", "render_reports": False, "direct": True, "progress": "-",
         "watchdog_fd": 9, "lock_fd": 8, "stack_backend": "local", "stop_at": 12,
-        "allow_hosts": ["127.0.0.1:1"], "points": "points.json", "quick_until": 7,
+        "allow_hosts": ["127.0.0.1:1"], "points": "points.json", "watch": 7.5,
         "skip_known_bugs": True, "shard": [1, 2], "index": {}, "run_id": "run", "hold_fd": 7,
         "stays_up": True, "prepared_faults": ["pause"],
     }  # fmt: skip

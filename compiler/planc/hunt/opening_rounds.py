@@ -1,9 +1,9 @@
-"""Reader of the result of each episode in a run that has several."""
+"""Reader of the result of each episode, or random schedule, in a run that has several."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import PurePosixPath
@@ -13,11 +13,12 @@ from planc.hunt.trial import PlanFile, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
-from planc_runtime.results.events import Event, RoundEvent
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
-from planc_vocabulary.result_kinds import ResultKind
+from planc_runtime.results.events import DecidedEvent, Event, RoundEvent
+from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
+from planc_vocabulary.result_kinds import ROUND, ResultKind
 
 _OF_SHORT_LOADS = (ResultKind.CHECK, ResultKind.FLOWS_STOPPED)
+_ADDED_AT_END = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
 
 
 class Outcome(Enum):
@@ -77,35 +78,57 @@ def undecided_in_rounds(summary: ScenarioSummary) -> dict[int, ExpectationSummar
 
 
 def read_rounds(
-    plan: PlanFile, summary: ScenarioSummary, events: Iterable[Event]
+    plan: PlanFile, summary: ScenarioSummary, events: Sequence[Event], *, has_failed: bool
 ) -> tuple[Round, ...]:
-    """Return the rounds that have run to their end."""
-    if not (finished := [each for each in events if isinstance(each, RoundEvent)]):
+    """Return a result for each round that began. Only one whose checks are all decided passes."""
+    finished = [each for each in events if isinstance(each, RoundEvent)]
+    if not (finished or summary.faults or has_failed):
         return ()
     ends, own = round_ends(plan), PurePosixPath(plan.path).name
+    began = min(len(finished) + 1, len(ends))
+    decided = max((e.rounds for e in events if isinstance(e, DecidedEvent)), default=0)
 
-    def rounds_of(locations: Iterable[str]) -> set[int]:
-        places = (PurePosixPath(each).name.partition(":") for each in locations)
+    def rounds_of(faults: Iterable[FaultSummary]) -> set[int]:
+        places = (PurePosixPath(each.line).name.partition(":") for each in faults)
         return {bisect_left(ends, int(line)) for file, _, line in places if file == own}
 
     faults = summary.faults
+    applied = rounds_of(each for each in faults if each.hold != "skipped")
     candidates = {
-        Outcome.INCONCLUSIVE: {
-            bisect_right(finished, position, key=lambda each: each.checks)
-            for position, each in undecided_in_rounds(summary).items()
-            if each.result != "failed"
-        },
-        Outcome.INDETERMINATE: rounds_of(e.line for e in faults if e.hold == "indeterminate"),
-        Outcome.PASSED: rounds_of(
-            e.line for e in faults if e.hold == "installed" and (e.met != 0 or e.kind in DOWN_KINDS)
-        ),
-        Outcome.NO_EFFECT: rounds_of(each.line for each in faults),
+        Outcome.FAILED: {_culprit(summary, applied, began - 1)} if has_failed else set(),
+        Outcome.INCONCLUSIVE: _inconclusive(summary, finished),
+        Outcome.NOT_TRIED: {*range(len(finished), began), *(e for e in applied if e >= decided)},
+        Outcome.INDETERMINATE: rounds_of(each for each in faults if each.hold == "indeterminate"),
+        Outcome.PASSED: rounds_of(each for each in faults if is_proven(each)),
+        Outcome.NO_EFFECT: rounds_of(faults),
+        # A run that was killed has not stored its faults.
+        Outcome.NO_TARGET: set(range(began if summary.duration else 0)),
     }
-    # A run that was killed has not stored its faults.
-    rest = Outcome.NO_TARGET if summary.duration else Outcome.NOT_TRIED
+    times = [*((each.recovery, each.t) for each in finished), (0.0, summary.duration)]
     return tuple(
-        Round(
-            next((key for key, some in candidates.items() if index in some), rest), e.recovery, e.t
-        )
-        for index, e in enumerate(finished)
+        Round(next((e for e, some in candidates.items() if at in some), Outcome.NOT_TRIED), *time)
+        for at, time in enumerate(times[:began])
     )
+
+
+def is_proven(fault: FaultSummary) -> bool:
+    """Return whether a fault is known to have been applied, and may have had an effect."""
+    return fault.hold == "installed" and (fault.met != 0 or fault.kind in DOWN_KINDS)
+
+
+def _culprit(summary: ScenarioSummary, with_faults: set[int], last: int) -> int:
+    """Return the round that the run blames for a late failure, or else that of the last fault."""
+    first = next((each.data for each in summary.expectations if each.result == "failed"), {})
+    return int(first.get(ROUND, max(with_faults, default=last)))
+
+
+def _inconclusive(summary: ScenarioSummary, finished: Sequence[RoundEvent]) -> set[int]:
+    """Return the finished rounds that have an undecided result."""
+    # These are put first when the run ends, after the rounds have counted their results.
+    shift = sum(each.kind in _ADDED_AT_END for each in summary.expectations)
+    rounds = {
+        bisect_right(finished, position - shift, key=lambda each: each.checks)
+        for position, each in undecided_in_rounds(summary).items()
+        if each.result != "failed"
+    }
+    return rounds - {len(finished)}

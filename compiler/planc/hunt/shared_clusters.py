@@ -1,7 +1,7 @@
 """Random schedules that follow each other in one cluster, because real servers are slow to start.
 
-Each is followed by the scenario's checks. All but the last of those end as soon as they hold, and
-the first violation ends the run.
+Each is followed by the scenario's checks. The plan has the tag `in-rounds`, so these end as soon
+as they hold, and the first violation ends the run.
 """
 
 from __future__ import annotations
@@ -46,9 +46,5 @@ def with_rounds(first: Trial, count: int, draw: Callable[[], Trial | None]) -> T
 
 def until_last_fault(trial: Trial, result: TrialResult) -> Trial:
     """Return the trial without the schedules that its run did not reach."""
-    rounds, faults = [*trial.earlier, trial], 0
-    for index, each in enumerate(rounds):
-        faults += len(each.schedule)
-        if faults >= result.fault_count:
-            return replace(each, earlier=trial.earlier[:index])
-    return trial
+    rounds = (*trial.earlier, trial)[: len(result.rounds) or None]
+    return replace(rounds[-1], earlier=rounds[:-1])

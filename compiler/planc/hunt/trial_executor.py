@@ -19,8 +19,8 @@ from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
 from planc.hunt.admission import Admission, Priority
 from planc.hunt.host_load import HostLoad
-from planc.hunt.opening_rounds import round_ends
-from planc.hunt.plan_printer import print_plan, repeated_loads
+from planc.hunt.opening_rounds import is_in_rounds
+from planc.hunt.plan_printer import print_plan
 from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import (
@@ -113,22 +113,24 @@ class LocalTrialExecutor:
         folder = self._scratch / f"run-{threading.get_native_id()}"
         shutil.rmtree(folder, ignore_errors=True)
         request = self._prepare(plan, folder, trial.planted_bug)
+        request = self._hurried(request, trial, plan, is_replay=is_replay)
         if trial.exploration is not None:
             return self._explore(trial, plan, request, folder / "points.json", cancel)
-        if trial.episode is not None and (trial.earlier or self.backend != "sim"):
-            quick_until = [0, *round_ends(plan)[:-1]][-1]
-            request = replace(request, stop_at=ANY_CHECK, quick_until=quick_until)
-        elif trial.reports_rounds:
-            request = replace(request, quick_until=0)
-        elif trial.earlier:
-            last_round = repeated_loads(plan)[-1].span.end_line if finding is None else None
-            request = replace(request, stop_at=ANY_CHECK, quick_until=last_round)
-        elif trial.script is not None:
-            request = replace(request, stop_at=ANY_CHECK)
-        elif self.backend != "sim":
-            # On `sim` the whole run is cheap, and its other violations are wanted too.
-            request = replace(request, stop_at=_line_of(trial.stop_at, plan))
         return self._run_any_way(trial, plan, request, is_replay, cancel)
+
+    def _hurried(
+        self, request: RunRequest, trial: Trial, plan: PlanFile, *, is_replay: bool
+    ) -> RunRequest:
+        """Cut the end of a run short. All that precedes a failure follows from the plan's text."""
+        is_shared = trial.is_at_points or is_in_rounds(trial)
+        if self.backend == "sim":
+            # The whole run is cheap, and its other violations are wanted too.
+            return replace(request, stop_at=ANY_CHECK if is_shared else None)
+        if trial.stop_at is not None and not is_shared:
+            return replace(request, stop_at=_line_of(trial.stop_at, plan))
+        is_search = not is_replay and trial.stop_at is None
+        watch = getattr(trial.base, "watch_seconds", None) if is_search else None
+        return replace(request, stop_at=ANY_CHECK, watch=watch)
 
     def _explore(
         self, trial: Trial, plan: PlanFile, request: RunRequest, path: Path, cancel: Cancel
@@ -136,7 +138,7 @@ class LocalTrialExecutor:
         assert trial.exploration is not None
         # A run that cannot start must not appear to have repeated the trials of the one before.
         trial.exploration.model_copy(update={"batch": [], "is_verified": False}).write(path)
-        request = replace(request, stop_at=ANY_CHECK, points=str(path.absolute()))
+        request = replace(request, points=str(path.absolute()))
         result = self._run_any_way(trial, plan, request, False, cancel)
         return replace(result, exploration=Exploration.read(path))
 

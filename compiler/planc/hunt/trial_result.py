@@ -11,7 +11,14 @@ from pathlib import Path, PurePosixPath
 
 from planc.hunt.failover_measurement import Failover, measure_failover
 from planc.hunt.fault_model import DOWN_KINDS
-from planc.hunt.opening_rounds import Outcome, Round, read_rounds, undecided_in_rounds
+from planc.hunt.opening_rounds import (
+    Outcome,
+    Round,
+    is_in_rounds,
+    is_proven,
+    read_rounds,
+    undecided_in_rounds,
+)
 from planc.hunt.state_coverage import StateCoverage, measure_coverage
 from planc.hunt.syntax_node_helpers import CHECKS
 from planc.hunt.trial import PlanFile, Trial
@@ -25,13 +32,14 @@ from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
+    ExitSummary,
     ExpectationSummary,
     FaultSummary,
     Reason,
     ScenarioSummary,
 )
 from planc_runtime.results.verdict_rule import Ending, Result, verdict_of
-from planc_vocabulary.result_kinds import LEFT_OUT, ResultKind
+from planc_vocabulary.result_kinds import LEFT_OUT, NODE, UNWATCHED, ResultKind
 from planc_vocabulary.rolled_back import RolledBack
 
 ViolationKey = n.Node | str
@@ -66,6 +74,10 @@ class TrialViolation:
     evidence: tuple[str, ...] = ()
     """The log lines near the violation, or the busiest lines and messages of a runaway run."""
     kind: ResultKind = ResultKind.CHECK
+    node: str = ""
+    """The node that has exited, or that does not answer, if the violation is of that kind."""
+    is_unwatched: bool = False
+    """Whether it is a missed deadline of which nobody knows if the condition came true later."""
 
     @property
     def key(self) -> ViolationKey:
@@ -89,6 +101,7 @@ class Doubt:
     text: str
     check: str | None = None
     """The source text of the check that is undecided, if the doubt is about one."""
+    kind: ResultKind | None = None
 
 
 @dataclass(frozen=True)
@@ -119,7 +132,13 @@ class TrialResult:
     rolled_back: tuple[RolledBack, ...] = ()
     """The changes that the power cuts of a failed trial undid."""
     faults: tuple[FaultSummary, ...] = field(default=(), compare=False)
-    """The records of the faults of a trial with a script."""
+    """The records of the faults of a failed trial, or of one with a script."""
+    exits: tuple[ExitSummary, ...] = field(default=(), compare=False)
+    """The exits of a failed trial that planc did not request, also those that the plan allows."""
+    unproven_faults: tuple[FaultSummary, ...] = field(default=(), compare=False)
+    """The faults that were skipped, indeterminate or without an effect."""
+    has_only_idle_faults: bool = False
+    """Whether every check held, although no fault is known to have been applied."""
     fault_count: int = 0
     """The number of faults that the run has reached."""
     doubts: tuple[Doubt, ...] = ()
@@ -130,7 +149,7 @@ class TrialResult:
     kept: Path | None = field(default=None, compare=False)
     """A copy of `folder` that outlasts the hunt."""
     rounds: tuple[Round, ...] = ()
-    """The episodes that have run to their end."""
+    """One for each episode, or schedule in a shared cluster, that began."""
     build_failed: bool = False
     old_programs: tuple[str, ...] = ()
     has_unusable_suite: bool = False
@@ -146,8 +165,13 @@ class TrialResult:
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
-        wanted = violation.key, violation.symptom
-        return next((e for e in self.violations if (e.key, e.symptom) == wanted), None)
+        for each in self.violations:
+            is_alike = each.symptom == violation.symptom or (
+                each.kind is violation.kind and (each.is_unwatched or violation.is_unwatched)
+            )
+            if each.key == violation.key and is_alike:
+                return each
+        return None
 
 
 def read_trial_result(
@@ -163,7 +187,7 @@ def read_trial_result(
     # After an error of the backend, the nodes' behaviour is not representative.
     violations = _violations(trial, summary, plan) if outcome.verdict != "error" else ()
     undecided = [each for each in summary.expectations if each.result != "passed"]
-    undecided = [*undecided_in_rounds(summary).values()] if trial.reports_rounds else undecided
+    undecided = [*undecided_in_rounds(summary).values()] if is_in_rounds(trial) else undecided
     reasons = [each for each in summary.reasons if not _omits_no_check(each, plan)]
     doubts = [each for each in reasons if each.kind not in _IDLE_FAULTS]
     verdict = outcome.verdict
@@ -200,13 +224,22 @@ def read_trial_result(
         is_overloaded=ResultKind.OVERLOAD in kinds,
         unsupported_fault=next((each.fault for each in summary.reasons if each.fault), ""),
         folder=folder,
-        rounds=read_rounds(plan, summary, events),
+        rounds=_rounds(trial, plan, summary, events, violations),
         rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
-        faults=tuple(summary.faults) if trial.script else (),
+        faults=tuple(summary.faults) if violations or trial.script else (),
+        exits=tuple(summary.exits) if violations else (),
+        unproven_faults=tuple(each for each in summary.faults if not is_proven(each)),
+        has_only_idle_faults=bool(summary.faults)
+        and outcome.verdict == "inconclusive"
+        and not (undecided or doubts or any(e.hold == "installed" for e in summary.faults)),
         fault_count=len(summary.faults),
         doubts=(
-            *(Doubt(f"`{each.text}`: {each.measured}", each.text) for each in undecided),
-            *(Doubt(each.text) for each in doubts if each.kind is not ResultKind.NOTHING_EVALUATED),
+            *(Doubt(f"`{each.text}`: {each.measured}", each.text, each.kind) for each in undecided),
+            *(
+                Doubt(e.text, kind=e.kind)
+                for e in doubts
+                if e.kind is not ResultKind.NOTHING_EVALUATED
+            ),
         ),
         has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons)
         and any(each.hold == "skipped" for each in summary.faults),
@@ -224,19 +257,33 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
             if each.kind is ResultKind.RUNAWAY
         )
         events = list(read_events(path.parent))
-        rounds = read_rounds(plan, summary, events)
+        rounds = _rounds(trial, plan, summary, events, violations)
         if violations or rounds:
             return TrialResult(
                 "failed" if violations else "interrupted",
                 violations,
                 timeline=_timeline(summary, events),
                 excess_down=_excess_down(trial, summary.faults),
+                faults=tuple(summary.faults) if violations else (),
+                exits=tuple(summary.exits) if violations else (),
                 fault_count=len(summary.faults),
                 folder=path.parent,
                 rounds=rounds,
                 left_out=_left_out(summary),
             )
     return TrialResult("interrupted")
+
+
+def _rounds(
+    trial: Trial,
+    plan: PlanFile,
+    summary: ScenarioSummary,
+    events: Sequence[Event],
+    violations: Sequence[TrialViolation],
+) -> tuple[Round, ...]:
+    if not is_in_rounds(trial):
+        return ()
+    return read_rounds(plan, summary, events, has_failed=bool(violations))
 
 
 def _left_out(summary: ScenarioSummary) -> tuple[tuple[str, str], ...]:
@@ -289,6 +336,8 @@ def _violations(
                 each.symptom,
                 evidence,
                 each.kind,
+                node=each.data.get(NODE, ""),
+                is_unwatched=UNWATCHED in each.data,
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
@@ -329,7 +378,7 @@ def _ending(trial: Trial, summary: ScenarioSummary, outcome: ScenarioResult) -> 
     # A hunt can tolerate only a cause that the summary names.
     has_cause = bool(summary.reasons) or any(e.result != "passed" for e in summary.expectations)
     # An episode reports itself whether its fault was injected.
-    is_injected = trial.reports_rounds or any(fault.hold == "installed" for fault in summary.faults)
+    is_injected = trial.reports_rounds or any(fault.hold != "skipped" for fault in summary.faults)
     is_tested = outcome.verdict == "inconclusive" and is_injected and not summary.not_reached
     # A triggered fault is the whole point of a trial with a script.
     may_pass = has_cause and is_tested and trial.script is None

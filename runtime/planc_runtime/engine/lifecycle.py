@@ -38,7 +38,7 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
 from planc_runtime.engine.verdicts.reach import Reach
-from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed
+from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed, UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, Protection
@@ -158,12 +158,12 @@ class Lifecycle:
             self.time_limit.end_body()
 
     async def _run_body(self, parameters: Mapping[str, Any]) -> None:
-        """Execute the body until it returns, or until the check in `Options.stop_at` fails."""
+        """Execute the body until it returns, or until `Recorder.check_failed` ends it."""
         declaration, early_end = self.config.declaration, asyncio.timeout(None)
         try:
             async with early_end:
                 self.recorder.end_scenario = lambda: early_end.reschedule(0)
-                await declaration.body(self.interpreter, **bound(declaration, parameters))
+                await self._run_statements(parameters)
                 self.interpreter.finish_body(completed=True)
         except TimeoutError:
             if not early_end.expired():
@@ -179,6 +179,16 @@ class Lifecycle:
         finally:
             self.recorder.end_scenario = None
 
+    async def _run_statements(self, parameters: Mapping[str, Any]) -> None:
+        declaration = self.config.declaration
+        try:
+            await declaration.body(self.interpreter, **bound(declaration, parameters))
+        except StepFailed as error:
+            if not isinstance(error, UserCodeFailed):
+                await self.interpreter.explain_failed_step()
+            raise
+        await self.interpreter.end_body()
+
     async def _heal(self) -> None:
         """Heal all faults that are still active."""
         self.recorder.emit("scenario", phase="heal")
@@ -191,7 +201,7 @@ class Lifecycle:
             self.interpreter.finish_body(completed=False)
         await self.interpreter.check_invariants()
         unreached = []
-        if completed:
+        if completed and not self.recorder.has_ended_early:
             unreached = await self.recovery.check_at_end()
             self.reach.record(self.recovery.restarted_nodes.counts())
         await self.crash_loops.check()

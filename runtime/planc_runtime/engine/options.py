@@ -43,8 +43,8 @@ class Options:
     See also `ANY_CHECK`."""
     points: Path | None = None
     """The file of an `Exploration` of failure points, which the run continues."""
-    quick_until: int | None = None
-    """A line of the plan. The invariants across services before it end as soon as they hold."""
+    watch: float | None = None
+    """The most seconds for which an invariant across services is watched once it holds."""
     hold_fd: int | None = None
     """See `SessionRequest`, also for the next two."""
     stays_up: bool = False

@@ -88,7 +88,7 @@ def _run_and_join(
     if _may_be_overloaded(first):
         reset_folder(folder)
         first = _repeat_with_pairs(first, config, parameters, new_summary())
-    if not _needs_declared_run(first, runs, options):
+    if not _needs_declared_run(first, runs, config):
         return first.summary, folder
     set_aside(folder, Run.STRESS, alias_of(folder, options))
     second = run_once(config, parameters, new_summary())
@@ -146,8 +146,8 @@ def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str
     summary.remarks.insert(0, remark)
 
 
-def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Options) -> bool:
-    summary, notes = stress.summary, stress.notes
+def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], config: ScenarioConfig) -> bool:
+    summary, notes, options = stress.summary, stress.notes, config.options
     was_aborted = any(each.kind is ResultKind.ABORTED for each in summary.expectations)
     if not stress.has_verdict or (was_aborted and (notes.is_running_system or len(runs) == 1)):
         return False
@@ -155,9 +155,10 @@ def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], options: Opt
     if binding is ScenarioVerdict.FAILED and notes.is_running_system:
         return False  # A second run would only measure the damage.
     # A hunt asks only whether its trial fails.
-    is_trial = options.verdict_only or options.stop_at is not None
+    is_trial = options.verdict_only or config.is_hurried
     if Run.DECLARED in runs or notes.is_partial:
-        return not (binding is ScenarioVerdict.FAILED and options.stop_at == ANY_CHECK)
+        ends_at_failure = options.stop_at == ANY_CHECK or config.is_in_rounds
+        return not (binding is ScenarioVerdict.FAILED and ends_at_failure)
     if summary.verdict is ScenarioVerdict.FAILED:
         return binding is not ScenarioVerdict.FAILED
     if summary.verdict is ScenarioVerdict.XFAILED:

@@ -16,6 +16,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
+from planc_vocabulary.hunt_faults import IN_ROUNDS
 from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
@@ -50,6 +51,15 @@ class ScenarioConfig:
         On real nodes, a stress run still needs the measures of `abort when`.
         """
         return self.run is Run.STRESS and traits_of(self.options.backend).simulated
+
+    @property
+    def is_in_rounds(self) -> bool:
+        return IN_ROUNDS in (*self.declaration.plan.tags, *self.declaration.tags)
+
+    @property
+    def is_hurried(self) -> bool:
+        """Whether only the first violation matters, so that no check waits for further ones."""
+        return self.is_in_rounds or self.options.stop_at is not None
 
     @property
     def root(self) -> Path:

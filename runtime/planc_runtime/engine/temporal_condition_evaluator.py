@@ -20,6 +20,7 @@ from typing import Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_invariants import InvariantCheck
+from planc_runtime.engine.calls.dead_nodes import DeadNodes
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import (
@@ -72,6 +73,38 @@ class Conditions:
     observer: Observer
     fanout: Fanout
     controls: Controller
+    dead_nodes: DeadNodes
+
+    async def unless_in_vain(
+        self, condition: Any, within: float, since: float
+    ) -> tuple[float | None, Sample, str]:
+        """Like `becomes_true`, but end early, and say why, if the condition needs a dead node."""
+        if not self.topology.world.real_time:
+            return *await self.becomes_true(condition, within, since), ""
+        began, early_end = self.context.now(), asyncio.timeout(None)
+
+        async def end_if_dead() -> None:
+            while not self.dead_nodes.of_condition(condition):
+                await self.context.observed()
+            early_end.reschedule(0)
+
+        try:
+            async with early_end:
+                watcher = asyncio.create_task(end_if_dead())
+                try:
+                    return *await self.becomes_true(condition, within, since), ""
+                finally:
+                    watcher.cancel()
+        except TimeoutError:
+            if not early_end.expired():
+                raise
+        if isinstance(condition, CallCondition):
+            last = await self.sample_call(condition, since)
+        else:
+            last = await sample_condition(condition, self.context, self.observations, since)
+        if last.holds:
+            return self.context.now() - began, last, ""
+        return None, last, self.dead_nodes.of_condition(condition)
 
     async def becomes_true(
         self, condition: Any, within: float, since: float
@@ -168,7 +201,7 @@ class Conditions:
     async def eventually(self, condition: Any, within: float) -> Verdict:
         """Check that a condition becomes true in time."""
         began = self.context.now()
-        after, last = await self.becomes_true(condition, within, began)
+        after, last, dead = await self.unless_in_vain(condition, within, began)
         wanted = f"true within {within:g} s: {describe(condition)}"
         if after is not None and last.doubt:
             return not_rejected(last, wanted)
@@ -180,12 +213,16 @@ class Conditions:
             return require_seen_roles(
                 passed, condition, last.roles, self.context, self.observations
             )
-        extension, last = await self._extend(condition, within, began, last)
+        extension = None
+        if not dead:
+            extension, last = await self._extend(condition, within, began, last)
         if last.unseen:
             return unseen(last, wanted)
-        measured = f"not true after {within:g} s{_sequel(extension)}" + (
-            f": {last.condition_error}" if last.condition_error else ""
-        )
+        measured = f"not true after {within:g} s{_after_bound(extension)}"
+        if dead:
+            measured = f"not true within {within:g} s: {_ended_early(dead)}"
+        if last.condition_error:
+            measured += f": {last.condition_error}"
         kind = ResultKind.CHECK if last.condition_error else ResultKind.MISSED_DEADLINE
         failed = Verdict(
             Result.FAILED, measured, wanted, evidence(last), kind=kind, examples=last.examples
@@ -203,9 +240,11 @@ class Conditions:
     async def wait_until(self, condition: Any, within: float) -> None:
         """Wait until a condition holds. Raises WaitTimedOut, or Inconclusive."""
         began = self.context.now()
-        after, last = await self.becomes_true(condition, within, began)
+        after, last, dead = await self.unless_in_vain(condition, within, began)
         if after is not None:
             return
+        if dead:
+            raise not_in_time(replace(last, seen=[*last.seen, _ended_early(dead)]), within, None)
         extension, last = await self._extend(condition, within, began, last)
         if extension is None or extension.evidence is not Evidence.HOLDS:
             raise not_in_time(last, within, extension)
@@ -294,7 +333,7 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Pl
     seen = "; ".join(evidence(last))
     if last.unseen:
         return Inconclusive(f"the condition could not be evaluated within {seconds:g} s: {seen}")
-    measured = f"the condition did not become true within {seconds:g} s{_sequel(extension)}"
+    measured = f"the condition did not become true within {seconds:g} s{_after_bound(extension)}"
     if extension is not None and extension.evidence is Evidence.SLOW:
         return Overloaded(f"inconclusive: {measured}, but {extension.cause}: {seen}")
     return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
@@ -311,7 +350,11 @@ def _evidence_of(sample: Sample, seconds: float) -> Evidence:
     return Evidence.WRONG if has_data or seconds < PROMPT else Evidence.SLOW
 
 
-def _sequel(extension: Extension | None) -> str:
+def _ended_early(dead: str) -> str:
+    return f"the wait ended early, because {dead}"
+
+
+def _after_bound(extension: Extension | None) -> str:
     """Describe what was observed after the bound."""
     if extension is None or extension.evidence is Evidence.SLOW:
         return ""

@@ -61,6 +61,8 @@ class ActiveFault:
     """Divides its handles between its nodes. Without it, the fault ends only as a whole."""
     cause: ActiveFault | None = None
     """For a crash that no statement has injected, the fault to which the node responded so."""
+    is_permanent: bool = False
+    """Whether it was injected `for good`."""
     part_of: tuple[str, int] | None = field(default_factory=DECLARED_FAULT.get)
 
     @property

@@ -451,7 +451,8 @@ class FaultInjector:
         else:
             handles = await applying
             injected = self._faults.enter(fault, nodes, handles, since, divide)
-        if not _is_permanent(fault):
+        injected.is_permanent = _is_permanent(fault)
+        if not injected.is_permanent:
             self.injected.append(injected)
         # A client may have appeared while the fault was being applied.
         await self._faults.extend_to_new_hosts()

@@ -218,7 +218,7 @@ def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options
         allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
         stop_at=request.stop_at,
-        quick_until=request.quick_until,
+        watch=request.watch,
         points=Path(request.points) if request.points else None,
         hold_fd=request.hold_fd,
         stays_up=request.stays_up,

@@ -55,12 +55,18 @@ class WorkloadEvent(Event):
 
 @dataclass(frozen=True, slots=True)
 class RoundEvent(Event):
-    """The end of a round of faults and checks in the opening of a hunt."""
+    """The end of a round of faults and checks in a scenario with the tag `in-rounds`."""
 
     recovery: float
     """The seconds from its last heal until the system worked again."""
     checks: int
     """The number of results of expectations so far."""
+
+
+@dataclass(frozen=True, slots=True)
+class DecidedEvent(Event):
+    rounds: int
+    """The number of rounds, from the first, that have ended and have no open check."""
 
 
 def read_events(folder: Path) -> Iterator[Event]:
@@ -113,5 +119,7 @@ def _parse(line: str) -> Event:
             return WorkloadEvent(kind, t, get("name", ""), get("phase", ""))
         case "round":
             return RoundEvent(kind, t, float(values["recovery"]), int(values["checks"]))
+        case "decided":
+            return DecidedEvent(kind, t, int(values["rounds"]))
         case _:
             return Event(kind, t)

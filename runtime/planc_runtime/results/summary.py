@@ -145,6 +145,8 @@ class ExitSummary(Record):
     node: str
     at: float
     """The time at which it was detected, in seconds on the controller's clock."""
+    started: float | None = None
+    """The time at which that incarnation was started. Earlier releases did not store it."""
     status: int | None = None
     """The exit status, or the negated number of a signal."""
     cause: str = ""

@@ -148,6 +148,11 @@ class Comparison:
         if self._failures >= _ATTEMPTS:
             self.state = "unreadable"
 
+    def give_up(self) -> None:
+        """Record that one of the calls will never return a value again."""
+        if self.state == "open":
+            self.state = "unreadable"
+
     def update(self, began: float, ended: float, first: Values, second: Values) -> None:
         """Record the results of both calls."""
         earlier, slack = self._differences, tolerance(self._within)

@@ -35,6 +35,7 @@ class Unreadable:
     """The cluster that was asked, if it is known."""
     throttled: bool = field(default=False, compare=False)
     """True if a rate limiter refused the call."""
+    timed_out: bool = field(default=False, compare=False)
 
 
 def errors_in(results: Mapping[str, Any]) -> list[str]:
@@ -56,6 +57,8 @@ class FailingQuery(NamedTuple):
     reason: str
     clusters: frozenset[str]
     """Those that gave no data, as far as they are known."""
+    is_silent: bool = False
+    """Whether it timed out."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,8 +85,10 @@ class SourceReader:
             return {"": Unreadable(error.message)}
         query = f"{step.describe()} on {describe(step.options.get('on'))}"
         if errors := errors_in(found):
-            asked = (e.cluster for e in found.values() if isinstance(e, Unreadable))
-            self.failing[query] = FailingQuery(step, errors[0], frozenset(filter(None, asked)))
+            unread = [each for each in found.values() if isinstance(each, Unreadable)]
+            asked = frozenset(each.cluster for each in unread if each.cluster)
+            is_silent = any(each.timed_out for each in unread)
+            self.failing[query] = FailingQuery(step, errors[0], asked, is_silent)
         else:
             self.failing.pop(query, None)
             self.answered.add(query)
@@ -128,7 +133,8 @@ class SourceReader:
             if reply.outcome is Outcome.UNKNOWN and "4xx" in client.unknown_on:
                 is_declared = client.absent_when is not None or str(status) in client.unknown_on
                 is_absent = status in _NOT_FOUND and not is_declared
-            return Unreadable(reason, is_absent, reply.cluster_tag.name)
+            timed_out = reply.reply_class is ReplyClass.TIMEOUT
+            return Unreadable(reason, is_absent, reply.cluster_tag.name, timed_out=timed_out)
         fields = get_protocol(client.over, client.program).answer
         if client.operations[name].returns is not None or reply.value is not None or not fields:
             return reply.value

@@ -46,11 +46,11 @@ class Remainder:
 
     @classmethod
     def of(cls, workload: Workload, name: str, start: int) -> Remainder | None:
-        """Return the steps from a position up to an `expect`, if they look at earlier work."""
+        """Return the steps from a position up to an `expect`, if they read earlier work."""
         client, flow = workload.client, workload.client.operations[name].action
         assert isinstance(flow, Flow)
-        looks = takewhile(lambda step: _only_looks(client, step), flow.steps[start:])
-        ends = [end for end, step in enumerate(looks, start + 1) if isinstance(step, FlowExpect)]
+        reads = takewhile(lambda step: _is_read_only(client, step), flow.steps[start:])
+        ends = [end for end, step in enumerate(reads, start + 1) if isinstance(step, FlowExpect)]
         has_work = _has_work(client, flow.steps[:start])
         return cls(workload, name, flow.steps, start, ends[-1]) if ends and has_work else None
 
@@ -61,10 +61,10 @@ class Remainder:
     @property
     def is_last(self) -> bool:
         """Whether a flow that completes leaves its result as these steps have seen it."""
-        return all(_only_looks(self.workload.client, each) for each in self.steps[self.end :])
+        return all(_is_read_only(self.workload.client, each) for each in self.steps[self.end :])
 
     def is_superseded(self, flow: Operation, history: Sequence[Operation]) -> bool:
-        """Return whether another operation may have changed the key that the flow looks at."""
+        """Return whether another operation may have changed the key that the flow reads."""
         calls = (each for each in self.steps[self.start : self.end] if isinstance(each, FlowCall))
         parts = (part for call in calls for e in call.arguments for part in subexpressions(e))
         used = {part.name for part in parts if isinstance(part, Var)}
@@ -136,7 +136,7 @@ def requests_of(flow: Operation, history: Sequence[Operation]) -> list[Operation
 
 
 def can_be_examined(workload: Workload, stopped: Operation) -> bool:
-    """Return whether a stopped flow has no accepted work, or a remainder that looks at it."""
+    """Return whether a stopped flow has no accepted work, or a remainder that reads it."""
     flow, position = workload.client.operations[stopped.f].action, stopped.extra.get(STOPPED_AT)
     assert isinstance(flow, Flow)
     return position is not None and (
@@ -149,7 +149,7 @@ def _has_work(client: Client, steps: Sequence[_Step]) -> bool:
     return any(isinstance(each, FlowCall) and not is_read(client, each.operation) for each in steps)
 
 
-def _only_looks(client: Client, step: _Step) -> bool:
+def _is_read_only(client: Client, step: _Step) -> bool:
     if not isinstance(step, FlowCall) or is_read(client, step.operation):
         return True
     # The plan itself repeats a poll, but one that takes a message or a lock competes with others.

@@ -12,6 +12,7 @@ from planc_runtime.checkers.log_traceback_parser import exception_name
 from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.faults.process_faults import while_down
 from planc_runtime.interfaces.backend import World
@@ -51,11 +52,13 @@ class NodeExit:
     status: int | None = None
     reason: str = ""
     """The exception that ended it, or else its last message."""
+    started: float = 0.0
 
     def summary(self) -> ExitSummary:
         return ExitSummary(
             node=self.node,
             at=self.at,
+            started=self.started,
             status=self.status,
             cause=self.cause,
             reason=self.reason,
@@ -85,8 +88,8 @@ class UnexpectedExits:
         """The size of each log at its node's last exit."""
         self._forgotten: set[ActiveFault] = set()
         self.all: list[NodeExit] = []
-        self.on_violation: Callable[[], None] = lambda: None
-        """Called for each exit that nothing in the plan explains."""
+        self.on_violation: Callable[[bool], None] = lambda _: None
+        """Called for each exit that nothing in the plan explains, with `_started_under_fault`."""
 
     def check(self, node: ClusterNode, *, is_starting: bool = False) -> None:
         if node.running:
@@ -108,7 +111,7 @@ class UnexpectedExits:
                 evidence = installed(f"{node.display_name} {exit_text} in response")
                 self._faults.enter_crash(fault, node, while_down(node, evidence))
         if not cause:
-            self.on_violation()
+            self.on_violation(self._started_under_fault(node))
         node.emit_state(f"{exit_text}: {cause}" if cause else exit_text)
         description = f"{exit_text} (seen at {self._world.now():.3f} s)"
         if node.node.exit_status == 0 and not cause and not node.service.ports:
@@ -130,8 +133,17 @@ class UnexpectedExits:
             NodeExit(
                 node.display_name, description, cause, str(log), end.lines or tuple(excerpt(log)),
                 self._world.now(), node.restarting, symptom, status, raised or end.message,
+                node.restarts.since,
             )
         )  # fmt: skip
+
+    def _started_under_fault(self, node: ClusterNode) -> bool:
+        """Return whether an incarnation began while a fault was active on other nodes."""
+        return any(
+            each.record.start < node.restarts.since < end_of(each)
+            for each in self._faults.all
+            if each.is_disturbance and node not in each.nodes
+        )
 
     def forget_healed_faults(self) -> None:
         """Keep the faults of one test from explaining an exit in the next on the same cluster."""

@@ -49,16 +49,16 @@ def _is_groundless_refusal(client: Client, operation: str, found: ReplyClass) ->
     if operation not in client.operations:
         return False
     if found is ReplyClass.DENIED:
-        is_valid_always = only_looks(client, operation) or _always_applies(client, operation)
+        is_valid_always = is_read_only(client, operation) or _always_applies(client, operation)
         return client.over in _DENY_ON_ERROR or is_valid_always
     if found is not ReplyClass.NOT_FOUND:
         return False
     declared = client.operations[operation]
     is_page = not (declared.parameters or declared.meaning.verb in VERBS)
-    return _always_applies(client, operation) or (is_page and only_looks(client, operation))
+    return _always_applies(client, operation) or (is_page and is_read_only(client, operation))
 
 
-def only_looks(client: Client, operation: str) -> bool:
+def is_read_only(client: Client, operation: str) -> bool:
     """Return whether an operation is a read, or a flow of reads."""
     is_flow = len(client.operations_within(operation)) > 1
     return only_reads(client, operation) if is_flow else is_read(client, operation)

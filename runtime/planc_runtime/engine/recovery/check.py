@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.healing import Healings
@@ -61,6 +61,17 @@ class Recovery:
         only_proven = only_proven or not self._may_precede_requests
         await self.extension.check(Demand(only_proven, judges_ending=True, ignored=ignored))
         await self.commands.verify_passes()
+
+    async def check_round(self) -> None:
+        """Judge a round, as completely as if the cluster were to end with the next one."""
+        await self.commands.check()
+        demand = Demand(not self._may_precede_requests, judges_ending=True, judges_silence=True)
+        if any(each.is_permanent and each.record.end is None for each in self.healings.applied):
+            # A success soon after such a fault may have preceded its damage.
+            demand = replace(demand, since=self.phases.now())
+        await self.extension.check(demand)
+        await self.commands.verify_passes()
+        await self.flows.check()
 
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until everything worked and the checks held."""

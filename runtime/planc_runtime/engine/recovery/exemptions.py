@@ -126,11 +126,16 @@ class Exemptions:
             yield from _caused(table.NEVER_HEALED, unhealed)
         yield from _caused(table.SYNC_IN_DOUBT, syncs_in_doubt(faults, used))
         for node in self.healings.topology.nodes():
-            if node in used and has_exited(node):
+            if node in used and has_exited(node) and not self._is_replaced(node):
                 yield Excuse(table.EXITED, node=node.display_name)
         for step in self._failed_steps(used):
             if step.shows_outage:
                 yield self._expected_by(step)
+
+    def _is_replaced(self, node: ClusterNode) -> bool:
+        """A round that stops a node for good requires the rest of its cluster to take over."""
+        peers = self.healings.topology.nodes_of(node.cluster)
+        return self.config.is_in_rounds and node.killed and any(each.running for each in peers)
 
     def _failed_steps(self, used: set[ClusterNode]) -> Iterator[StepEnding]:
         healed = max(map(end_of, self._faults_on(used)), default=0.0)

@@ -1,8 +1,8 @@
-"""Second look at the flows that a fault stopped after the service had accepted their work.
+"""Check of the flows that a fault stopped after the service had accepted their work.
 
 A fault excuses a delay, but not a loss. So the remaining reads and `expect` steps of those flows
 are run when the scenario has ended. A result may also be gone by then because it expires or is
-handed out once, which the same look at flows that did complete shows.
+handed out once, which the same check of flows that did complete shows.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class InterruptedFlows:
     sender: Sender
     retries: Retries
     _examined: set[int] = field(default_factory=set)
-    """A hunt checks after each trial, and a look may have taken a flow's result."""
+    """A hunt checks after each trial, and a check may have taken a flow's result."""
 
     async def check(self) -> None:
         """Record a verdict on each `expect` that an interrupted flow can never satisfy."""
@@ -89,16 +89,16 @@ class InterruptedFlows:
         sample = stopped[:: 1 + len(stopped) // _MAX_FLOWS]
         # The youngest comes first, since it is the last to expire.
         for flow in reversed(sample):
-            if rest.is_superseded(flow, history) or await self._look(rest, flow) is None:
+            if rest.is_superseded(flow, history) or await self._resume(rest, flow) is None:
                 continue
             if await self._perishes(rest, flow, flows):
                 return self._undecided(rest, sample)
-            look = partial(self._look, rest, flow)
-            if miss := await self.retries.lasting(look, self.retries.default):
+            resume = partial(self._resume, rest, flow)
+            if miss := await self.retries.lasting(resume, self.retries.default):
                 return self._lost(rest, flow, miss, len(stopped))
         return None
 
-    async def _look(self, rest: Remainder, flow: Operation) -> Miss | None:
+    async def _resume(self, rest: Remainder, flow: Operation) -> Miss | None:
         """Run the remainder of a flow on one node after another, until one has its result."""
         misses, workload, history = [], rest.workload, self.oplog.history.operations
         for node in self.sender.running_nodes(workload):
@@ -125,7 +125,7 @@ class InterruptedFlows:
             return rest.workload.client.cookies
         for other in islice(intact, _COMPARED):
             await asyncio.sleep(other.invoked + age - self.phases.now())
-            if (miss := await self._look(rest, other)) and miss.is_answer:
+            if (miss := await self._resume(rest, other)) and miss.is_answer:
                 return True
         return False
 

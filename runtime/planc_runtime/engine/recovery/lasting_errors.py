@@ -12,7 +12,7 @@ from itertools import islice
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.recovery import messages
-from planc_runtime.engine.recovery.answers import Answer, depends_on_state, may_block, only_looks
+from planc_runtime.engine.recovery.answers import Answer, depends_on_state, is_read_only, may_block
 from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
 from planc_runtime.engine.recovery.later_restarts import unfinished_outages
@@ -130,7 +130,7 @@ class LastingErrors:
             return Excuse(table.FINDS_NOTHING)
         if deposed := self._deposed(ending):
             return Excuse(table.FOLLOWER, node=deposed.display_name)
-        if not others_work or only_looks(client, name):
+        if not others_work or is_read_only(client, name):
             return None
         if depends_on_state(client, name) and (
             not self.exemptions.is_tagged or may_block(client, name)

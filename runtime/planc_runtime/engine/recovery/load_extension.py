@@ -33,6 +33,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.additions import Added
 from planc_vocabulary.recovery_exemptions import Checked
+from planc_vocabulary.result_kinds import NODE
 
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
 
@@ -47,6 +48,10 @@ class Demand:
     """True if no probes follow, so that errors after a success count here."""
     ignored: Collection[str] = ()
     """The names of the workloads that must not be repeated."""
+    judges_silence: bool = False
+    """True to include the queries that have never worked if they time out. A wrong one errs."""
+    since: float | None = None
+    """The time after which each operation must have worked, if that is not the heal."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +69,7 @@ class LoadExtension:
     @property
     def is_all_working(self) -> bool:
         """Whether every operation and query of the run has worked at some time."""
-        broken = self._broken(Demand(only_proven=False), since=-math.inf)
+        broken = self._broken(Demand(only_proven=False, since=-math.inf))
         return not (broken or self.sources.failing)
 
     async def check(self, demand: Demand) -> None:
@@ -83,6 +88,9 @@ class LoadExtension:
         if error := await self.retries.lasting(partial(self._try_again, demand), schedule):
             measured = f"{now() - healed:.0f} s after the last fault, {error}"
             verdict = messages.tagged_outage(measured, healings.topology.nodes())
+            for workload, last in self._broken(demand)[:1]:
+                nodes = healings.topology.nodes_of(workload.on.name)
+                verdict.data[NODE] = next((e.display_name for e in nodes if e.received(last)), "")
             self.recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)
 
     def seconds_taken(self, waited_until: float) -> float:
@@ -122,12 +130,11 @@ class LoadExtension:
         errors += [self.sources.failing[each].reason for each in self._failing_queries(demand)]
         return "" if self.recorder.has_failed else next(iter(errors), "")
 
-    def _broken(
-        self, demand: Demand, since: float | None = None
-    ) -> list[tuple[Workload, Operation]]:
+    def _broken(self, demand: Demand) -> list[tuple[Workload, Operation]]:
         """Return the last attempt of each operation that does not work since the heal or a time."""
         loads = {each.name: each for each in self._required(demand)}
         healings = {e.on.name: self.exemptions.healings.of(e.on.name) for e in loads.values()}
+        since = demand.since
         heals = {c: self._healed_at(e) if since is None else since for c, e in healings.items()}
         proofs = {cluster: each.last_fault for cluster, each in healings.items()}
         last: dict[object, tuple[Workload, Operation]] = {}
@@ -177,7 +184,9 @@ class LoadExtension:
         return [
             query
             for query, failing in self.sources.failing.items()
-            if query in self.sources.answered or not demand.only_proven
+            if query in self.sources.answered
+            or not demand.only_proven
+            or (failing.is_silent and demand.judges_silence)
             if not any(
                 map(
                     self._is_excused, failing.clusters or self.exemptions.healings.topology.clusters

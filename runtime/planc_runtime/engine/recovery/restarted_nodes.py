@@ -10,7 +10,7 @@ from math import inf
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.recovery.answers import may_block, only_looks
+from planc_runtime.engine.recovery.answers import is_read_only, may_block
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
 from planc_runtime.engine.recovery.retries import Schedule
@@ -100,7 +100,7 @@ class RestartedNodes:
 
         def merit(name: str) -> tuple[bool, bool, bool]:
             has_worked = any(is_served(workload, each) for each in sent[name])
-            return has_worked, only_looks(client, name), not may_block(client, name)
+            return has_worked, is_read_only(client, name), not may_block(client, name)
 
         name = max(sent, key=merit)
         suspect = Suspect(

@@ -17,7 +17,7 @@ from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.recovery.answers import only_looks
+from planc_runtime.engine.recovery.answers import is_read_only
 from planc_runtime.engine.recovery.healing import has_exited
 from planc_runtime.engine.recovery.suspects import Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import MOST
@@ -79,7 +79,7 @@ class Sender:
         """Return an endless supply of arguments for the probes of a suspect."""
         workload, requests = suspect.workload, suspect.requests
         # A service may answer a duplicate with an error, so a change is not repeated.
-        if not (suspect.is_of_key or only_looks(workload.client, suspect.operation)):
+        if not (suspect.is_of_key or is_read_only(workload.client, suspect.operation)):
             new = self.loads.new_arguments(workload, suspect.operation, len(requests))
             if new is not None:
                 return new

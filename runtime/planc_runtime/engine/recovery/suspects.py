@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block, only_looks
+from planc_runtime.engine.recovery.answers import Answer, answer_of, is_read_only, may_block
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.tolerance import (
     BASELINE,
@@ -103,7 +103,7 @@ class LoadEnding:
     def operations(self) -> Iterator[Suspect]:
         """Yield the requests of each operation, reads first."""
         client = self.workload.client
-        for name in sorted(self.by_operation, key=lambda name: not only_looks(client, name)):
+        for name in sorted(self.by_operation, key=lambda name: not is_read_only(client, name)):
             requests = self.by_operation[name]
             whole = Suspect(self.workload, name, self.nodes, requests, self.tolerance_of(requests))
             yield replace(whole, nodes=self._kept_to(whole), is_of_node=self.has_exempt_nodes)

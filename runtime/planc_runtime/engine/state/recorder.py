@@ -47,6 +47,10 @@ class Recorder:
         """True to suppress the events of steps and expectations, as during many small trials."""
         self.end_scenario: Callable[[], None] | None = None
         """Ends the scenario's body early. It is set while the body runs."""
+        self.has_ended_early = False
+        """Whether a violation has ended the body, because no other result is of interest."""
+        self.has_deferred_exit = False
+        """Whether a node has exited, and its round goes on because it may start that node."""
         self.has_failed_since_fault = False
         """A known bug counts, because it does the same damage."""
         self._is_recording = True
@@ -89,19 +93,27 @@ class Recorder:
     def check_failed(self, location: SourceLocation | None) -> None:
         """End the scenario if the caller only asked whether this check fails."""
         wanted, end = self._config.options.stop_at, self.end_scenario
+        # `xfail` on the scenario excuses only a run that has reached its checks.
+        if self._config.is_in_rounds and not self.is_scenario_marked:
+            wanted = ANY_CHECK
         if wanted is None or end is None or self.quiet:
             return
         line, plan = self._config.line(location), self._config.declaration.plan.source
         in_plan = PurePosixPath(line.file).name == PurePosixPath(plan).name
         if wanted == ANY_CHECK or (line.number == wanted and in_plan):
-            self.end_scenario = None
+            self.end_scenario, self.has_ended_early = None, True
             end()
 
-    def node_exited(self, *, is_after_step: bool) -> None:
+    def node_exited(self, *, is_after_step: bool, started_under_fault: bool) -> None:
         """Handle an unexpected exit. After a fault at a step, it ends a scenario on real servers.
 
         The scenario has failed, and each later check would wait for that node until its bound.
+        A round may start a node again that could not start under a fault, and then check its data.
         """
+        may_start = "start" in self._config.declaration.facts.faults
+        if self._config.is_in_rounds and started_under_fault and may_start:
+            self.has_deferred_exit = True
+            return
         self.check_failed(self._config.declaration.location)
         is_real = not traits_of(self._config.options.backend).simulated
         # `xfail` on the scenario excuses only a run that has reached its checks.

@@ -112,6 +112,12 @@ class Interpreter:
         await self._injector.finish_armed()
         self._has_run_first_statement = bool(faults)
 
+    async def end_body(self) -> None:
+        """Complete what the last statement has left open."""
+
+    async def explain_failed_step(self) -> None:
+        """Look for the violation behind a step that has ended the body."""
+
     def finish_body(self, *, completed: bool) -> None:
         self._steps.finish(completed=completed)
 

@@ -21,7 +21,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.result_kinds import LATE, ResultKind
+from planc_vocabulary.result_kinds import LATE, UNWATCHED, ResultKind
 
 _MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
 """Seconds. Between these limits, the extra time equals the bound."""
@@ -51,8 +51,12 @@ class MissedDeadlines:
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
         """Keep watching a condition whose bound has just passed."""
         options, now = self.config.options, self.conditions.context.now()
-        is_hurried = options.survey or options.stop_at == ANY_CHECK
-        if is_hurried or expectation.kind is not ResultKind.MISSED_DEADLINE:
+        if options.survey or expectation.kind is not ResultKind.MISSED_DEADLINE:
+            return
+        if options.stop_at == ANY_CHECK:
+            expectation.data = {**expectation.data, UNWATCHED: True}
+            return
+        if self.conditions.dead_nodes.of_condition(condition):
             return
         extra = min(
             max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),
@@ -100,10 +104,13 @@ class MissedDeadlines:
         seconds = max(miss.deadline - now(), _LAST_ATTEMPT)
         # The verdict is settled, and an error of the condition adds nothing to it.
         with contextlib.suppress(PlancError):
-            after, _ = await self.conditions.becomes_true(miss.condition, seconds, miss.began)
+            after, _, dead = await self.conditions.unless_in_vain(
+                miss.condition, seconds, miss.began
+            )
             elapsed = now() - miss.began
             if after is None:
                 miss.outcome = f"still not true after {elapsed:.1f} s"
+                miss.outcome += f", when {dead}" if dead else ""
             elif healed := self._healed_since(miss.began + miss.within):
                 miss.outcome = f"it was true after {elapsed:.1f} s, once `{healed}` had been healed"
             else:

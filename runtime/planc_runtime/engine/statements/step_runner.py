@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.calls.dead_nodes import IS_CONCURRENT
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
@@ -87,6 +88,13 @@ class StepRunner:
 
     async def take(self, step: Step) -> None:
         """Execute a step that appears in a block or a fault declaration."""
+        token = IS_CONCURRENT.set(True)
+        try:
+            await self._take(step)
+        finally:
+            IS_CONCURRENT.reset(token)
+
+    async def _take(self, step: Step) -> None:
         options = dict(step.options)
         match step.kind:
             case "call" | "http" | "exec":

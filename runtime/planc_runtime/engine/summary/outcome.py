@@ -49,7 +49,7 @@ from planc_runtime.results.summary import (
 )
 from planc_runtime.results.verdict_rule import JUDGED, Ending, set_verdict, verdict_of
 from planc_runtime.workloads import LoadStats
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import NODE, ResultKind
 
 NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
@@ -186,6 +186,7 @@ class ScenarioOutcome:
                 result=Result.FAILED,
                 kind=ResultKind.UNEXPECTED_EXIT,
                 symptom=exited.symptom,
+                data={NODE: exited.node},
                 measured=f"{exited.node} {exited.description}",
                 wanted="no node exits, unless the scenario or the service is `mortal`",
                 evidence=[f"the last lines of {exited.log}:", *exited.last]

@@ -54,6 +54,10 @@ class AppearancePolls:
     """Says whether a load or a fault has been active since the check began."""
     confirmation: Callable[[float], Confirmation] | None
     """Takes a bound. It is None for the simulators that make no additional reads."""
+    dead_source: Callable[[], str]
+    """Says why the query can never be answered again, if that is so."""
+    is_hurried: bool
+    """See `CrossServiceChecks`."""
     snapshots: list[Snapshot] = field(default_factory=list)
     error: str = ""
     """The reason why no snapshot is final, if none is."""
@@ -75,6 +79,10 @@ class AppearancePolls:
             tried = lookups.attempts if lookups.pace.is_on and lookups.has_failed else attempts
             if is_due and (not errors or tried >= _ATTEMPTS):
                 break
+            if errors and self.dead_source():
+                break
+            if self.is_hurried and self._findings().violations:
+                return
             if may_end and not errors and lookups.is_covered and await self._is_complete(reads):
                 self._record(began, [each.results for each in reads], True)
                 return
@@ -90,7 +98,7 @@ class AppearancePolls:
         """Return whether nothing is under way that could fail a check whose rows have appeared."""
         if not (self.lookups.pace.is_on and self.wanted.only_awaits) or self.is_disturbed():
             return False
-        return not may_be_refuted(self.requests(), self.rule)
+        return self.is_hurried or not may_be_refuted(self.requests(), self.rule)
 
     async def _is_complete(self, reads: Sequence[Read]) -> bool:
         """Return whether everything has appeared, also in further reads of a balancer."""

@@ -24,7 +24,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALED_BY_START
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import NODE, ResultKind
 
 NO_CRASH_LOOP = "no node is in a crash loop"
 LOOP = 3
@@ -49,7 +49,7 @@ class CrashLoops:
         undecided = self.recorder.notes.ending is Ending.UNDECIDED
         nodes = [each for each in self.topology.nodes() if each.service.restart.when != "no"]
         ended = self.context.now()
-        watching = undecided and all(e.result is not Result.FAILED for e in summary.expectations)
+        watching = undecided and not (self.recorder.has_failed or self.recorder.has_ended_early)
         while watching and any(self._is_unsettled(node, ended) for node in nodes):
             await self.context.observed()
         for node in nodes:
@@ -130,5 +130,6 @@ class CrashLoops:
                 measured=f"{measured}; it last {last.description}",
                 wanted=f"fewer than {LOOP} such exits, unless the scenario or service is `mortal`",
                 evidence=[f"the last lines of {last.log}:", *last.last],
+                data={NODE: node.display_name},
             ),
         )

@@ -28,6 +28,7 @@ from planc_runtime.checkers.cross_service.remarks import SLOW_PASS, Effect, unme
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
+from planc_runtime.engine.calls.dead_nodes import DeadNodes
 from planc_runtime.engine.calls.read_pace import (
     FEW_KEYS,
     ReadPace,
@@ -101,6 +102,9 @@ class CrossServiceChecks:
     simulator: int | None
     pace: ReadPace
     notes: CrossServiceNotes
+    dead_nodes: DeadNodes
+    is_hurried: bool = False
+    """True to end a check at its first certain violation, and `at least once` when it holds."""
     is_as_written: bool = True
     """False for the additional check of a single node."""
     as_written: asyncio.Future[Verdict] | None = None
@@ -110,6 +114,11 @@ class CrossServiceChecks:
     def _may_add_reads(self) -> bool:
         """Further requests would change the histories of earlier simulators."""
         return self.simulator is None or self.simulator >= STRESS_RUNS
+
+    def dead_source(self, wanted: Appears | Agrees) -> str:
+        """Return why a call of a check can never be answered again, or ""."""
+        calls = (wanted.query,) if isinstance(wanted, Appears) else (wanted.first, wanted.second)
+        return next(filter(None, map(self.dead_nodes.of_call, calls)), "")
 
     async def check_now(self, wanted: Appears | Agrees) -> Verdict:
         """Check the present state, however long it takes to read."""
@@ -123,6 +132,9 @@ class CrossServiceChecks:
             reason = "the operations of a workload with `processes` are known only after its run"
             return Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
         verdict = await self._on_all_nodes(wanted, since, within, is_timed)
+        if verdict.result is Result.INCONCLUSIVE and (dead := self.dead_source(wanted)):
+            measured = f"{verdict.measured}; the check ended early, because {dead}"
+            return replace(verdict, measured=measured)
         if isinstance(selection, Operations) and verdict.result is Result.PASSED and is_timed:
             sent, name = self._operations(selection), selection.label
             remark = unmet_faults(name, sent, self.oplog.history, self._faults())
@@ -182,9 +194,9 @@ class CrossServiceChecks:
             return verdict
         after = f"after {extension.elapsed:.1f} s"
         if extension.evidence is Evidence.WRONG:
-            sequel = f"still {counts[-1]:,} {after}, which allows for the busy host"
-            return replace(verdict, measured=f"{verdict.measured}; {sequel}")
-        sequel = (
+            later = f"still {counts[-1]:,} {after}, which allows for the busy host"
+            return replace(verdict, measured=f"{verdict.measured}; {later}")
+        later = (
             f"none {after}"
             if extension.evidence is Evidence.HOLDS
             else "check the nodes' logs for a broken service"
@@ -192,7 +204,7 @@ class CrossServiceChecks:
         return replace(
             verdict,
             result=Result.INCONCLUSIVE,
-            measured=f"{verdict.measured}; {sequel}. "
+            measured=f"{verdict.measured}; {later}. "
             f"The result is inconclusive because {extension.cause}",
             data={**verdict.data, "suspected": True},
             kind=ResultKind.OVERLOAD,
@@ -388,6 +400,8 @@ class CrossServiceChecks:
             ids_of_this_run,
             is_disturbed,
             self._confirmation if self._may_add_reads else None,
+            partial(self.dead_source, wanted),
+            self.is_hurried,
         )
 
     def _are_records(self, wanted: Appears) -> bool:
@@ -468,6 +482,9 @@ class CrossServiceChecks:
         while pending:
             every = len(subjects) <= FEW_KEYS or self.context.now() >= since + within
             await rounds.read([e for e in pending if every or _is_unsettled(e.comparison)])
+            if self.dead_source(wanted):
+                for pair in pending:
+                    pair.comparison.give_up()
             pending = [each for each in pending if each.comparison.state == "open"]
             if pending:
                 left = min(each.comparison.due for each in pending) - self.context.now()

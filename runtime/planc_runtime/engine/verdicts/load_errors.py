@@ -31,7 +31,7 @@ def count_turned_away(oplog: OperationLog, phases: RunPhases, faults: ActiveFaul
     first_fault = min((each.start for each in periods), default=inf)
     times = [at for b in blocks for load in b.loads for at in load.turned_away if at < first_fault]
     if not times and any(e.outcomes[Outcome.OK] < e.sent for b in blocks for e in b.loads):
-        times = _errors_of_crowds(oplog.history, first_fault)
+        times = _capacity_errors(oplog.history, first_fault)
     times += [at for at in oplog.turned_away if not overlaps_any(at, at, periods)]
     if not (times and blocks) or any(at > blocks[-1].end + SETTLE for at in oplog.turned_away):
         return 0
@@ -60,20 +60,22 @@ def has_only_race_errors(oplog: OperationLog, phases: RunPhases) -> bool:
     """
     if any(load.turned_away for block in phases.blocks for load in block.loads):
         return False
-    errors = _crowds(oplog.history, inf, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED})
+    errors = _with_concurrency(
+        oplog.history, inf, _ERRORS | {ReplyClass.ABORTED, ReplyClass.DENIED}
+    )
     is_internal = all(o.outcome is Outcome.UNKNOWN for o, _ in errors)
     sizes = [size for _, size in errors]
     return is_internal and bool(sizes) and min(sizes) <= 2 <= sizes[0]
 
 
-def _errors_of_crowds(history: History, before: float) -> list[float]:
+def _capacity_errors(history: History, before: float) -> list[float]:
     """Return the times of errors if each needed three operations at once. A race needs only two."""
-    errors = _crowds(history, before, _OF_CAPACITY)
+    errors = _with_concurrency(history, before, _OF_CAPACITY)
     is_capacity = len(errors) >= _FEWEST_ERRORS and all(size > 2 for _, size in errors)
     return [o.completed or inf for o, _ in errors] if is_capacity else []
 
 
-def _crowds(
+def _with_concurrency(
     history: History, before: float, classes: Container[ReplyClass]
 ) -> list[tuple[Operation, int]]:
     """Return the operations of some classes, each with the number that overlapped, with itself."""

@@ -8,6 +8,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.calls.dead_nodes import DeadNodes
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -46,6 +47,7 @@ def build_checks(
 ) -> Checks:
     config, topology, context, recorder = run.config, run.topology, run.context, run.recorder
     oplog, phases, observer = run.oplog, run.phases, monitoring.observer
+    dead_nodes = DeadNodes(topology, context, run.faults, requests.default_cluster)
     conditions = Conditions(
         topology,
         context,
@@ -55,6 +57,7 @@ def build_checks(
         observer,
         requests.fanout,
         requests.controls,
+        dead_nodes,
     )
     explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
     overload_check = OverloadCheck(phases, run.overload)
@@ -69,7 +72,7 @@ def build_checks(
         config.errors,
     )
     overlaps = OverlapCheck(oplog, phases)
-    cross_service = cache(partial(_cross_service_checks, run, evidence))
+    cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
     evaluator = ExpectationEvaluator(
         context,
         oplog,
@@ -109,7 +112,9 @@ def _history_checks(run: RunState, monitoring: Monitoring, evidence: Evidence) -
     )
 
 
-def _cross_service_checks(run: RunState, evidence: Evidence) -> CrossServiceChecks:
+def _cross_service_checks(
+    run: RunState, evidence: Evidence, dead_nodes: DeadNodes
+) -> CrossServiceChecks:
     # Imported late, because few scenarios need them.
     from planc_runtime.engine.calls.read_pace import ReadPace
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
@@ -126,6 +131,9 @@ def _cross_service_checks(run: RunState, evidence: Evidence) -> CrossServiceChec
         run.simulator,
         ReadPace(run.context.now, is_on=run.simulator is None),
         CrossServiceNotes(run.recorder.summary),
+        dead_nodes,
+        # A simulation waits for free, and its seeds must keep their histories.
+        is_hurried=run.config.is_hurried and run.simulator is None,
     )
 
 

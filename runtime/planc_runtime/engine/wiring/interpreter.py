@@ -69,10 +69,14 @@ def _variant(
         is_load = Exploration.read(options.points).assignment.is_load
         explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
         return partial(explorer_of, probe, recovery, checks.cross_service())
-    if options.quick_until is not None:
+    if run.config.is_in_rounds:
         from planc_runtime.engine.points.round_checks import RoundChecks
 
         return partial(RoundChecks, recovery, checks.cross_service())
+    if options.watch is not None:
+        from planc_runtime.engine.points.quick_checks import QuickChecks
+
+        return partial(QuickChecks, checks.cross_service())
     return Interpreter
 
 

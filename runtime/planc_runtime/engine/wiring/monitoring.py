@@ -49,7 +49,9 @@ def build_monitoring(run: RunState) -> Monitoring:
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
     faults.before_healing = exits.check_child_crashes
-    exits.on_violation = lambda: recorder.node_exited(is_after_step=bool(faults.at_steps()))
+    exits.on_violation = lambda started_under_fault: recorder.node_exited(
+        is_after_step=bool(faults.at_steps()), started_under_fault=started_under_fault
+    )
     supervisor = RestartSupervisor(world.now, exits)
     observer = Observer(world, recorder, run.observations, status_probe, log_timestamps, exits)
     gauges = ResourceGauges(config, topology, context)

@@ -1,0 +1,140 @@
+"""Detection of the waits that cannot succeed, because they need a node that has exited for good.
+
+Such a wait ends at once, with the result that it would have had at its bound.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import urlsplit
+
+from planc_runtime.engine.calls.default_cluster import DefaultCluster
+from planc_runtime.engine.clients.factory import served_by
+from planc_runtime.engine.monitor.condition_sampler import is_plain
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.interfaces.node import NodeState
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.compound_expr import Both, Either
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import Expr, NamedValue, Probe, value_of
+from planc_runtime.plan.node_targets import NodeGroup, OneNode, nodes_in
+from planc_runtime.plan.scope import Missing
+
+IS_CONCURRENT: ContextVar[bool] = ContextVar("planc_concurrent", default=False)
+"""Whether other statements run beside this one. Any of them may start a node."""
+
+
+@dataclass(frozen=True, slots=True)
+class DeadNodes:
+    """Each method returns the reason why a wait is in vain, or "" if it may still succeed."""
+
+    topology: Topology
+    context: EvalContext
+    faults: ActiveFaults
+    default_cluster: DefaultCluster
+
+    def of_condition(self, condition: Any) -> str:
+        """The answer applies to a condition that a later sample shows to be false."""
+        if not self._has_any:
+            return ""
+        match condition:
+            case _ if is_plain(condition):
+                return self._if_all_dead(self._nodes_read_by(condition))
+            case Either(left=left, right=right):
+                return self.of_condition(left) and self.of_condition(right)
+            case Both(left=left, right=right):
+                return self._of_part(left) or self._of_part(right)
+            case Probe(what="ready", arguments=(target,)):
+                return _describe([each for each in self._named(target) if self._is_dead(each)])
+            case CallCondition(step=step):
+                return self.of_call(step)
+        return ""
+
+    def of_call(self, step: Step) -> str:
+        """A call on a cluster needs any of its nodes, and a call on several nodes needs each."""
+        if not self._has_any:
+            return ""
+        if step.kind == "http":
+            return self._if_all_dead(self._hosts_of(step.arguments[1]))
+        target = step.options.get("on")
+        nodes = self._named(target)
+        if step.kind == "call":
+            client = step.arguments[0]
+            if client.over in ("python", "exec") or client.program is not None:
+                return ""  # A program may use other nodes than the one that it is given.
+            if target is None:
+                return self._if_all_dead(self.default_cluster.nodes_for(client))
+            nodes = list(served_by(client, nodes))
+            if not isinstance(target, NodeGroup):
+                return self._if_all_dead(nodes)
+        return _describe([each for each in nodes if self._is_dead(each)])
+
+    def _of_part(self, part: Any) -> str:
+        """A sample does not say which part of an `and` is false, so this one must be for sure."""
+        is_call = isinstance(part, CallCondition) and part.wanted == "ok"
+        is_certain = is_call or type(part) in (Both, Probe)
+        return self.of_condition(part) if is_certain else ""
+
+    def _nodes_read_by(self, expression: Any) -> list[ClusterNode]:
+        if _is_fixed(expression):
+            return self._named(expression)
+        parts = expression.parts() if isinstance(expression, Expr) else ()
+        return [node for each in parts for node in self._nodes_read_by(each)]
+
+    @property
+    def _has_any(self) -> bool:
+        """A simulation waits for free, and its seeds must keep their histories."""
+        is_possible = self.topology.world.real_time and not IS_CONCURRENT.get()
+        return is_possible and any(map(self._is_dead, self.topology.nodes()))
+
+    def _is_dead(self, node: ClusterNode) -> bool:
+        if node.state is not NodeState.CRASHED or node.killed or node.external or node.restarting:
+            return False
+        # The end of a fault may start the node again.
+        return not any(e.record.end is None and node in e.nodes for e in self.faults.all)
+
+    def _if_all_dead(self, nodes: Sequence[ClusterNode]) -> str:
+        started = [each for each in nodes if each.starts]
+        return _describe(started) if all(map(self._is_dead, started)) else ""
+
+    def _named(self, target: Any) -> list[ClusterNode]:
+        """Return nothing for a target that depends on roles or on chance."""
+        if not _is_fixed(target):
+            return []
+        try:
+            found = nodes_in(target, self.context.scope())
+        except Missing:
+            return []
+        return [self.topology.node_on(each.placement.name) for each in found]
+
+    def _hosts_of(self, url: Any) -> list[ClusterNode]:
+        try:
+            address = urlsplit(str(value_of(url, self.context.scope())))
+            host, port = address.hostname, address.port
+        except (Missing, ValueError):
+            return []
+        nodes = self.topology.nodes()
+        return [
+            each for each in nodes if each.host == host and port in each.placement.ports.values()
+        ]
+
+
+def _is_fixed(target: Any) -> bool:
+    if isinstance(target, NodeGroup):
+        return all(map(_is_fixed, target.parts()))
+    return isinstance(target, Cluster | OneNode | NamedValue)
+
+
+def _describe(nodes: Sequence[ClusterNode]) -> str:
+    names = list(dict.fromkeys(each.display_name for each in nodes))
+    if not names:
+        return ""
+    exited = f"{', '.join(names)} {'have' if names[1:] else 'has'} exited"
+    return f"{exited}, and nothing restarts {'them' if names[1:] else 'it'}"
