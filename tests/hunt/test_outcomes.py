@@ -119,14 +119,14 @@ def saved() -> list[str]:
 
 
 @pytest.mark.parametrize("verdict", ["inconclusive", "interrupted", "error", "skipped", "invalid"])
-def test_one_schedule_that_does_not_pass_is_kept_and_prevents_status_0(verdict: str) -> None:
+def test_one_schedule_that_does_not_pass_is_kept(verdict: str) -> None:
     def rule(trial: Trial) -> TrialResult:
         if len(executor.trials) == 1 and verdict == "invalid":
             raise InvalidTrialError("why")
         return TrialResult(verdict, reason="why") if len(executor.trials) == 1 else PASSED
 
     executor = Executor(rule)
-    assert exit_status(hunt(executor, 3)) == 3
+    assert exit_status(hunt(executor, 3)) == (0 if verdict == "interrupted" else 3)
     assert len(list(Path("unresolved").iterdir())) == 1
     assert exit_status(hunt(lambda _: PASSED, 3)) == 0
     assert not Path("unresolved").exists()

@@ -149,6 +149,7 @@ KINDS = {
     "timeout": "a timeout",
     "xfail": "whether a scenario or a check is a known bug, whose failure is accepted",
     "mortal": "whether nodes may exit on their own",
+    "advisory": "whether a hunt accepts an advisory",
     "backends": "the backends on which a scenario runs",
     "tags": "the tags that select a scenario",
     "severity": "the severity of a failure",

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from planc import model as m
 from planc.diagnostics import Diagnostic
 from planc.diff import referenced_code_comparison
+from planc.diff.accepted_advisories import compare_accepted_advisories
 from planc.diff.allow_weaker_annotations import Allows
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Change, ScenarioRef, Verdict
 from planc.diff.change_collector import Differ, PendingChange
@@ -127,6 +128,9 @@ class _Comparator:
         for before, after in self.matches.scenario_pairs:
             if before and after:
                 self.found = with_new_exemptions(self.found, (self.old, self.new), before, after)
+        self.found += compare_accepted_advisories(
+            self.old.snapshot, self.new.snapshot, self.matches
+        )
         allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
         found = [self.allowed(each, allows, removals) for each in self.found]

@@ -20,7 +20,7 @@ from planc.diff.change import (
 from planc.diff.change_collector import Differ, Scope
 from planc.diff.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS, SEVERITIES
-from planc_vocabulary.hunt_faults import HUNT_ADVISORY, SERVES_AGAIN
+from planc_vocabulary.hunt_faults import HUNT_ADVISORY, IN_ROUNDS, SERVES_AGAIN
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.simulator_versions import version_for
 
@@ -101,7 +101,7 @@ def compare_tags(
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
-    demanding = INTO_CI | {SERVES_AGAIN}
+    demanding = INTO_CI | {SERVES_AGAIN, IN_ROUNDS}
     lenient = OUT_OF_CI | {NEIGHBOURING_STEPS}
     for lost, known in ((STRONGER, lenient), (WEAKER, demanding), (NEUTRAL, None)):
         before, after = (

@@ -16,6 +16,7 @@ from planc.hunt.syntax_printer import Sources
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc.vocabulary.advisories import AdvisoryKind
 
 DEFAULT_LOAD_SECONDS = 10
 """The duration of a load whose own duration is not a literal."""
@@ -108,6 +109,10 @@ class BaseScenario:
     """The workloads with a test command, as the scenario names them."""
     concurrent_checks: frozenset[Span] = frozenset()
     """The invariants across services that the plan has in a `together`."""
+    watch_seconds: float | None = None
+    """How long the plan itself watches for a late duplicate."""
+    accepted_advisories: tuple[tuple[AdvisoryKind, str], ...] = ()
+    """What the scenario, its plan and the files that it uses `allow`, each with the reason."""
 
     @property
     def location(self) -> str:

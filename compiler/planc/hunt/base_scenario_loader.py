@@ -11,6 +11,7 @@ from itertools import takewhile
 from pathlib import Path
 
 from planc import model as m
+from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.errors import UsageError
 from planc.hunt.base_scenario import (
     COUNTED_LOAD_SECONDS,
@@ -37,6 +38,7 @@ from planc.hunt.fault_model import (
 )
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.invariant_collector import ServiceInvariants
+from planc.hunt.late_checks import planned_watch
 from planc.hunt.nested_loads import has_load, with_loads_at_top
 from planc.hunt.plan_namespace import PlanNamespace
 from planc.hunt.plan_printer import FINDING_TITLE_PREFIX
@@ -70,6 +72,7 @@ from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
+from planc.vocabulary.advisories import ADVISORY_NAMES, AdvisoryKind
 from planc_vocabulary.system_calls.paths import relative_path
 
 _SETTLE_SECONDS = 5
@@ -321,8 +324,21 @@ class _PlanLoader:
                     (declared_name(e) for f in self._file.reach() for e in f.tree.declarations),
                 )
             ),
+            watch_seconds=planned_watch(selected),
+            accepted_advisories=self._accepted_advisories(scenario),
         )
         return with_suites_as_invariants(base) if suites else base
+
+    def _accepted_advisories(self, scenario: m.Scenario) -> tuple[tuple[AdvisoryKind, str], ...]:
+        """The nearest `allow` gives the reason. One without a reason accepts nothing."""
+        declarations = (e for file in self._file.reach() for e in file.tree.declarations)
+        lines = (each for each in declarations if isinstance(each, n.Allow))
+        of_files = resolve_suppressions(self._facts.build.analyzer.resolver, lines)
+        reasons: dict[AdvisoryKind, str] = {}
+        for each in (*scenario.allows, *of_files):
+            if each.rule in ADVISORY_NAMES and each.reason.strip():
+                reasons.setdefault(AdvisoryKind(each.rule), " ".join(each.reason.split()))
+        return tuple(reasons.items())
 
     def _own_schedule(self, run: n.Run) -> Iterator[ScheduledFault]:
         """Yield the actions during a load, except checks and faults that planc.yaml overrides."""

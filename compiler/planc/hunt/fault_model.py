@@ -18,6 +18,7 @@ from planc_vocabulary.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.hunt_faults import (
     DELAY_KINDS,
+    DELAYS,
     DISK_ERRORS,
     GENERATED_KINDS,
     INCIDENT_KINDS,
@@ -33,6 +34,9 @@ RELATED_KINDS = (
 """A service that must tolerate one fault of a group must tolerate the others."""
 DOWN_KINDS = ("crash", "restart", "lose_unsynced", "stop")
 """Faults in which a node loses its memory."""
+_KINDS_OF_CUT = frozenset({"cut_mid_reply", "hang_up"})
+"""A cut at the right moment does the same. A silent cut is not among them even if it ends, because
+a peer that only listens never learns of it."""
 MIN_RECOVERY_SECONDS = 30.0
 """The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
 _USUAL_GRACE = 10.0
@@ -98,6 +102,26 @@ class FaultModel:
     """Whether it is a third party's server, whose own bugs the project cannot fix."""
     display_names: tuple[str, ...] = ()
     """The names of `nodes` in the results of a scenario that has several clusters."""
+    has_restart_policy: bool = False
+    """Whether its nodes are started again when they exit."""
+    declared_at: tuple[str, ...] = ()
+    """The locations of its services, unless a bundled library or a Compose file declares them."""
+
+    def tolerates_line(self, added: Collection[str], down: int = 0) -> str:
+        """Return the `tolerates` that keeps this model, and adds faults and nodes that may be down.
+
+        The line replaces what was inferred, so it must repeat all of that.
+        """
+        kinds = self.tolerated.kinds.union(added)
+        if kinds & DISK_ERRORS and "lose_unsynced" not in kinds:
+            # A trial with a disk error ends with a crash.
+            kinds |= {"crash"}
+        has_delays = kinds >= DELAY_KINDS
+        rest = kinds - DELAY_KINDS if has_delays else kinds
+        names = [DELAYS] * has_delays + [e for e, kind in KINDS_BY_NAME.items() if kind in rest]
+        down = max(down, self.max_down)
+        limit = "" if down == self._minority else f" with {down} down"
+        return f"tolerates {', '.join(names)}{limit}"
 
     def spelling_of(self, recorded: str) -> str | None:
         """Return the entry of `nodes` for a name in a run's results, if the node is one of them."""
@@ -140,6 +164,10 @@ class FaultModel:
             return self.configured_max_down
         if self.tolerated.cluster_wide.intersection(DOWN_KINDS):
             return len(self.nodes)
+        return self._minority
+
+    @property
+    def _minority(self) -> int:
         return max(1, (len(self.nodes) - 1) // 2)
 
 
@@ -204,6 +232,12 @@ def build_fault_models(
                 if not each.is_role and each.to in cluster.node_names
             ),
             is_stock=not (is_called or cluster.depends) and all(map(_is_ready_made, services)),
+            has_restart_policy=any(e.restart and e.restart.when != "no" for e in services),
+            declared_at=tuple(
+                f"{each.span.path}:{each.span.line}"
+                for each in services
+                if each.compose is None and each.folder != BUNDLED_FOLDER
+            ),
         )
         if not cluster.counted:
             yield replace(model, origin="its size is not known at compile time")
@@ -212,17 +246,26 @@ def build_fault_models(
         elif declared:
             yield replace(model, origin="declared")
         else:
-            without = config.get("without", ())
-            excluded = {KINDS_BY_NAME[name] for name in without}
-            excluded |= {"crash_child"} if "crash" in excluded or not model.max_down else set()
-            excluded |= {"cut_silently", "cut_mid_reply", "hang_up"} if "cut" in excluded else set()
-            excluded |= set() if model.movable_names else {"move_name"}
-            yield replace(
-                model,
-                unclaimed=_unclaimed(model, without),
-                unclaimed_at_points=DISK_ERRORS - excluded,
-                unclaimed_in_incidents=INCIDENT_KINDS - excluded - tolerated.kinds,
-            )
+            yield _with_inferred_faults(model, config.get("without", ()))
+
+
+def _with_inferred_faults(model: FaultModel, without: Collection[str]) -> FaultModel:
+    """Complete a model that nothing declares with its implied and its unclaimed faults."""
+    excluded = {KINDS_BY_NAME[name] for name in without}
+    if "crash" in excluded or not model.max_down:
+        excluded.add("crash_child")
+    if "cut" in excluded:
+        excluded |= {"cut_silently", *_KINDS_OF_CUT}
+    if not model.movable_names:
+        excluded.add("move_name")
+    tolerated = model.tolerated | FaultKinds(_KINDS_OF_CUT - excluded)
+    return replace(
+        model,
+        tolerated=tolerated,
+        unclaimed=_unclaimed(model, without),
+        unclaimed_at_points=DISK_ERRORS - excluded,
+        unclaimed_in_incidents=INCIDENT_KINDS - excluded - tolerated.kinds,
+    )
 
 
 def _timeout(plan: m.Plan, workload: m.Workload) -> float:
@@ -293,7 +336,9 @@ def services_of(plan: m.Plan, clusters: Iterable[m.Cluster]) -> Iterator[m.Servi
 
 def workloads_of(plan: m.Plan, scenario: m.Scenario) -> Iterator[m.Workload]:
     for run in m.walk(scenario):
-        for reference in run.workloads if isinstance(run, m.Run) else ():
+        if not isinstance(run, m.Run):
+            continue
+        for reference in run.workloads:
             if isinstance(workload := plan.declaration(reference.key), m.Workload):
                 yield workload
 

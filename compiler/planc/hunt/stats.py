@@ -9,11 +9,17 @@ from collections import Counter, deque
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
+from planc.hunt.excuses import Excuse, excuse_for
 from planc.hunt.finding_store import Finding
 from planc.hunt.opening_matrix import Matrix
+from planc.hunt.opening_rounds import Outcome
 from planc.hunt.points.coverage import PointCoverage
+from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
+from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
+
+_UNDECIDED = ("inconclusive", "error", "skipped")
 
 
 class RunPurpose(Enum):
@@ -37,10 +43,7 @@ class HuntStats:
     purposes: Counter[RunPurpose] = field(default_factory=Counter)
     started: float = field(default_factory=time.monotonic)
     findings: list[Finding] = field(default_factory=list)
-    known_findings: dict[str, str] = field(default_factory=dict)
-    """The findings of earlier hunts that still fail, each with the violated check."""
-    known_bugs: dict[str, str] = field(default_factory=dict)
-    """The reasons of those that have an `xfail`."""
+    """The findings, advisories and known bugs, including the earlier ones that still fail."""
     shrinking: list[TrialViolation] = field(default_factory=list)
     """The failures that are being shrunk."""
     duplicates: int = 0
@@ -69,24 +72,26 @@ class HuntStats:
     """The message and the output of a failed build, which ends the hunt."""
     withdrawn: dict[str, str] = field(default_factory=dict)
     """The failures that have not become an entry of `findings`, each with the reason."""
+    undecided_runs: int = 0
+    """The number of schedules without a verdict that keep the hunt from passing."""
+    excused_runs: Counter[Excuse] = field(default_factory=Counter)
+    """The number of the other schedules without a verdict, except those that did not finish."""
     is_strict: bool = False
     """Whether advisories fail the hunt."""
 
     @property
     def gate_failures(self) -> list[Finding]:
         """The entries of `findings` that make the hunt fail."""
-        return [
-            each
-            for each in self.findings
-            if not each.known_bug
-            and (each.advisory is None or (self.is_strict and not each.advisory.accepted))
-        ]
+        return self.entries(Standing.FINDING, *[Standing.ADVISORY] * self.is_strict)
+
+    def entries(self, *standings: Standing) -> list[Finding]:
+        return [each for each in self.findings if Standing.of(each) in standings]
 
     @property
     def runs(self) -> int:
         return self.verdicts.total()
 
-    def record(self, result: TrialResult, purpose: RunPurpose) -> None:
+    def record(self, result: TrialResult, purpose: RunPurpose, trial: Trial) -> None:
         self.verdicts[result.verdict] += 1
         self.purposes[purpose] += 1
         self.old_programs.update(result.old_programs)
@@ -100,3 +105,21 @@ class HuntStats:
         if purpose is RunPurpose.SCHEDULE or is_cut:
             self.outcomes[result.verdict] += 1
             self.last_reasons[result.verdict] = result.reason
+        if purpose is RunPurpose.SCHEDULE and result.verdict in _UNDECIDED:
+            self._count_undecided(trial, result)
+
+    def _count_undecided(self, trial: Trial, result: TrialResult) -> None:
+        excuse = excuse_for((*trial.earlier, trial), was_host_busy=result.is_overloaded)
+        if excuse := Excuse.IDLE_FAULTS if result.has_only_idle_faults else excuse:
+            self.excused_runs[excuse] += 1
+        elif not _is_in_matrix(trial, result):
+            self.undecided_runs += 1
+
+
+def _is_in_matrix(trial: Trial, result: TrialResult) -> bool:
+    """Return whether the matrix names the episodes that a run has left undecided."""
+    if trial.episode is None or not (result.verdict == "inconclusive" or result.fault_count):
+        return False
+    outcomes = [each.outcome for each in result.rounds]
+    has_ended_early = len(outcomes) <= len(trial.earlier) or Outcome.NOT_TRIED in outcomes
+    return has_ended_early or Outcome.INCONCLUSIVE in outcomes

@@ -1,5 +1,5 @@
-"""Formatting of the results of `planc hunt` as progress lines, a terminal summary, a Markdown
-report and an exit status.
+"""Formatting of the results of `planc hunt` as progress lines, a terminal summary and a Markdown
+report.
 """
 
 from __future__ import annotations
@@ -7,15 +7,21 @@ from __future__ import annotations
 import math
 import textwrap
 import time
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 
-from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS, INCONCLUSIVE
+from planc.diff.render.markdown import code, plain
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.hunt.base_scenario import BaseScenario
+from planc.hunt.exit_rule import Gap, exit_status, gaps
+from planc.hunt.finding_store import Finding
+from planc.hunt.markdown_text import as_text
+from planc.hunt.opening_rounds import Outcome
 from planc.hunt.plurals import plural
 from planc.hunt.points.coverage import overall_statement
+from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
-from planc_runtime.results.failure_points import TrialOutcome
 
 _WITHOUT_VERDICT = {
     "inconclusive": "inconclusive",
@@ -24,31 +30,22 @@ _WITHOUT_VERDICT = {
     "skipped": "skipped",
 }
 _WIDTH = 130
-_INCOMPLETE = "the hunt is inconclusive, because not every point was tried with every check"
-_CONCLUSIONS = {
-    CLEAN: "nothing was found",
-    INCONCLUSIVE: "the hunt is inconclusive, because not every schedule finished and passed",
-    CANNOT_RUN: "nothing could run",
+_LISTED_CHECKS = 10
+"""The number of skipped checks that the terminal names. The report names all."""
+_HEADINGS = {
+    Standing.FINDING: "Findings",
+    Standing.ADVISORY: "Advisories",
+    Standing.KNOWN_BUG: "Known bugs",
+    Standing.ACCEPTED: "Accepted advisories",
 }
-
-
-def exit_status(stats: HuntStats) -> int:
-    if stats.findings or stats.known_findings.keys() - stats.known_bugs.keys():
-        return FINDINGS
-    if stats.known_bugs:
-        return INCONCLUSIVE  # A known bug hides any other that breaks its check in the same way.
-    if stats.only_points:
-        if not any(each.is_traced for each in stats.points):
-            return CANNOT_RUN
-        is_complete = all(each.is_complete for each in stats.points)
-        has_trials = any(each.trials for each in stats.points)
-        return CLEAN if is_complete and has_trials else INCONCLUSIVE
-    verdicts = set(stats.outcomes)
-    if any(each.count(TrialOutcome.INCONCLUSIVE) for each in stats.points):
-        return INCONCLUSIVE
-    if verdicts == {"passed"} and stats.opening.is_clean and not stats.abort_reason:
-        return CLEAN
-    return CANNOT_RUN if verdicts and verdicts <= {"error", "skipped"} else INCONCLUSIVE
+_GAPS = {
+    Gap.STOPPED: "it was stopped",
+    Gap.INCOMPLETE_POINTS: "not every point was tried with every check",
+    Gap.NOTHING_JUDGED: "no check has decided after a fault",
+    Gap.UNEXPLAINED_FAILURE: "a failure could not be confirmed",
+    Gap.UNDECIDED_RUN: "a schedule under tolerated faults gave no verdict",
+    Gap.UNDECIDED_POINT: "a trial at a failure point was; see the report",
+}
 
 
 def progress_line(stats: HuntStats) -> str:
@@ -65,32 +62,64 @@ def progress_line(stats: HuntStats) -> str:
         f"{simulated} {'simulated' if stats.is_simulated else 'in scenarios'}",
         f"{stats.runs * 60 / max(now - stats.started, 1.0):.0f} runs/min",
         f"{plural(new_states, 'new state')} in the last minute",
-        plural(len(stats.findings), "finding"),
+        plural(len(stats.entries(Standing.FINDING)), "finding"),
+        *_other_entries(stats),
         f"shrinking {len(stats.shrinking)}" if stats.shrinking else "",
     ]
     return ", ".join(filter(None, parts))
 
 
+def _other_entries(stats: HuntStats) -> Iterator[str]:
+    if advisories := len(stats.entries(Standing.ADVISORY)):
+        yield "1 advisory" if advisories == 1 else f"{advisories} advisories"
+    if known := len(stats.entries(Standing.KNOWN_BUG)):
+        yield plural(known, "known bug")
+    if accepted := len(stats.entries(Standing.ACCEPTED)):
+        yield f"{accepted} accepted"
+
+
 def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     """Yield what fits on one screen. The report has the whole lines, and the lists."""
     if exit_status(stats) != CANNOT_RUN:
-        yield from stats.opening.terminal_lines()
+        yield from stats.opening.terminal_lines(stats.findings)
     lines = [each.statement() for each in stats.points]
     if lines and not stats.only_points:
         lines = [overall_statement(stats.points)]
     if stats.unsupported and not stats.only_points:
         kinds = ", ".join(stats.unsupported).replace("_", " ")
         lines.append(f"not injected, because the backend lacks them: {kinds}")
-    for line in (*lines, *_closing_lines(stats, bases)):
-        yield from textwrap.wrap(
-            line,
-            _WIDTH,
-            subsequent_indent="  ",
-            max_lines=2,
-            placeholder=" …",
-            break_long_words=False,
-            break_on_hyphens=False,
-        )
+    for line in lines:
+        yield from _wrapped(line)
+    yield from _listed_checks("not checked", _skipped_checks(bases))
+    yield from _listed_checks("not checked at some failure points", _skipped_at_points(stats))
+    for line in _closing_lines(stats, bases):
+        yield from _wrapped(line)
+    # These lines are not wrapped, because users copy from them.
+    for standing in Standing:
+        for entry in stats.entries(standing):
+            first, *advice = map(plain, _describe_entry(entry))
+            yield from (f"{standing.value}: {first}", *(f"  {each}" for each in advice))
+    yield from _wrapped(_conclusion(stats))
+
+
+def _listed_checks(label: str, skipped: Iterable[tuple[str, str]]) -> list[str]:
+    if not (checks := [f"`{text}`" for text in dict(skipped)]):
+        return []
+    more = len(checks) - _LISTED_CHECKS
+    rest = f" and {more} more, which the report names" if more > 0 else ""
+    return _wrapped(f"{label}: {', '.join(checks[:_LISTED_CHECKS])}{rest}", None)
+
+
+def _wrapped(line: str, max_lines: int | None = 2) -> list[str]:
+    return textwrap.wrap(
+        line,
+        _WIDTH,
+        subsequent_indent="  ",
+        max_lines=max_lines,
+        placeholder=" …",
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
 
 
 def summary_lines(
@@ -101,11 +130,47 @@ def summary_lines(
     if not stats.only_points:
         yield from _gaps_of_schedules(stats, coverage, bases)
     yield from _closing_lines(stats, bases)
+    if conclusion := _conclusion(stats):
+        yield conclusion
+
+
+def _describe_entry(entry: Finding) -> Iterator[str]:
+    """Yield a line on a saved failure, and then what the user has said or can do about it."""
+    occasions = f" {', or '.join(entry.occasions)}" if entry.occasions else ""
+    path = f": {entry.plan.path}" if entry.plan.path else ""
+    earlier = " (found before)" if entry.is_earlier else ""
+    yield f"`{entry.violation.text}` does not hold{occasions}{path}{earlier}"
+    if entry.known_bug:
+        yield f"its reason: {entry.known_bug}"
+    elif advisory := entry.advisory:
+        reason = f"; its reason: {advisory.accepted}" if advisory.accepted else ""
+        yield f"{advisory.name}: {advisory.description}{reason}"
+        yield from advisory.advice()
+
+
+def _skipped_checks(bases: Sequence[BaseScenario]) -> Iterator[tuple[str, str]]:
+    """Yield the text of each check of the plans that the hunt leaves out, with the reason."""
+    for base in bases:
+        skipped = (each for each in base.notes if not each.is_checked)
+        yield from ((each.text, f"{base.location}: {each.reason}") for each in skipped)
+
+
+def _skipped_at_points(stats: HuntStats) -> Iterator[tuple[str, str]]:
+    for subject in stats.points:
+        reasons = dict.fromkeys(subject.omitted_checks, "it fails without a fault")
+        if subject.exploration is not None:
+            reasons |= subject.exploration.undecided_checks
+        yield from ((e, f"at the points of {subject.name}: {why}") for e, why in reasons.items())
 
 
 def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
+    cells = stats.opening.cells
     if late := len(stats.opening.missing(late=True)):
         yield f"not tried: {plural(late, 'longer incident')}, which the report names"
+    if earlier := sum(each.is_earlier for each in cells):
+        yield f"not tried, but passed in an earlier hunt: {plural(earlier, 'incident')}"
+    if accepted := sum(each.result.outcome is Outcome.ACCEPTED for each in cells):
+        yield f"not tried, because the plan accepts the failure: {plural(accepted, 'incident')}"
     if not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for recovery"
     yield progress_line(stats)
@@ -124,19 +189,23 @@ def _gaps_of_schedules(
         kinds = model.usable_kinds.difference(stats.unsupported)
         for role in model.roles:
             kinds_by_role[role] = kinds_by_role.get(role, frozenset()) | kinds
-    for only_node, kinds_by_role in kinds_by_node.items() if coverage.injections else ():
+    if not coverage.injections:
+        kinds_by_node.clear()
+    for only_node, kinds_by_role in kinds_by_node.items():
         for gap in coverage.describe_gaps(kinds_by_role, only_node):
             yield f"not covered: {gap}"
     for kind, reason in stats.unsupported.items():
         yield f"not injected: {kind.replace('_', ' ')}: {reason}"
     injected = {kind for kind, _ in stats.coverage.injections}
     missed = {kind for each in models for kind in each.unclaimed} - injected - {*stats.unsupported}
-    if missed and not stats.findings:
-        yield f"not injected: {', '.join(sorted(missed)).replace('_', ' ')}: the hunt ended first"
+    if missed and not stats.gate_failures:
+        is_accepted = any(base.accepted_advisories for base in bases)
+        why = "the hunt ended first" + (", or the plan accepts the failure" if is_accepted else "")
+        yield f"not injected: {', '.join(sorted(missed)).replace('_', ' ')}: {why}"
 
 
 def _outcome_lines(stats: HuntStats) -> Iterator[str]:
-    for location, reason in stats.excluded.items():
+    for location, reason in (stats.excluded | stats.withdrawn).items():
         yield f"excluded: {location}: {reason}"
     yield from sorted(stats.old_programs)
     if stats.abort_reason:
@@ -148,31 +217,37 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
             # The first of several reasons is enough.
             reason = stats.last_reasons[verdict].partition("; ")[0].partition("\n")[0]
             yield f"{stats.outcomes[verdict]} {description}; last reason: {reason}"
-    for path, check in stats.known_findings.items():
-        yield f"found before: {path}: `{check}` does not hold"
-        if path in stats.known_bugs:
-            yield f"  known bug: {stats.known_bugs[path]}"
-    missing = len(stats.opening.missing())
-    if missing and exit_status(stats) != CANNOT_RUN and not stats.abort_reason:
+    episodes = Counter(each.excuse for each in stats.opening.cells if each.excuse)
+    # An episode that has a cluster of its own is also one of the runs.
+    for excuse, count in (episodes | stats.excused_runs).items():
+        yield f"{count} undecided {excuse.value}, which does not affect the exit status"
+
+
+def _conclusion(stats: HuntStats) -> str:
+    """Return the reason for the exit status, unless the findings above it are the reason."""
+    status, gap = exit_status(stats), next(gaps(stats), None)
+    if status == CANNOT_RUN:
+        return "nothing could run"
+    if gap is Gap.INCOMPLETE_OPENING:
         seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
-        yield (
-            f"the opening is incomplete: it needs about {seconds} s for "
-            f"{plural(missing, 'more incident')}; raise `--for` or `--runs`"
+        missing = plural(len(stats.opening.missing()), "more incident")
+        return (
+            f"the opening is incomplete: it needs about {seconds} s for {missing}; "
+            "raise `--for` or `--runs`"
         )
-    elif stats.known_bugs and exit_status(stats) == INCONCLUSIVE:
-        yield "nothing new was found, but a known bug may hide a similar one"
-    elif stats.only_points and exit_status(stats) == INCONCLUSIVE:
-        is_late = any(each.is_cut_short for each in stats.points)
-        advice = "; allow more time with `--for`" if is_late else ""
-        yield f"{_INCOMPLETE}{advice}"
-    elif not (stats.outcomes or stats.only_points) and exit_status(stats) != FINDINGS:
-        yield "no schedule has run; allow more time with `--for`"
-    elif exit_status(stats) == INCONCLUSIVE and any(
-        e.count(TrialOutcome.INCONCLUSIVE) for e in stats.points
-    ):
-        yield "the hunt is inconclusive, because a trial at a failure point was; see the report"
-    elif conclusion := _CONCLUSIONS.get(exit_status(stats)):
-        yield conclusion
+    if status == FINDINGS:
+        return (
+            "" if stats.entries(Standing.FINDING) else "`--strict` makes advisories fail the hunt"
+        )
+    if status == CLEAN or gap is None:
+        if stats.entries(Standing.KNOWN_BUG):
+            return "no promise of the plans was broken, except by known bugs"
+        return "no promise of the plans was broken" if stats.findings else "nothing was found"
+    if gap is Gap.NOTHING_JUDGED and not (stats.outcomes or stats.only_points):
+        return "no schedule has run; allow more time with `--for`"
+    is_late = gap is Gap.INCOMPLETE_POINTS and any(each.is_cut_short for each in stats.points)
+    advice = "; allow more time with `--for`" if is_late else ""
+    return f"the hunt is inconclusive, because {_GAPS[gap]}{advice}"
 
 
 def markdown_report(
@@ -188,20 +263,27 @@ def markdown_report(
     kinds = sorted(
         {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))
     )
-    lines = ["# Hunt", "", f"`{command}`", "", *stats.opening.markdown_lines(), ""]
-    lines += (
-        f"- found `{e.plan.path}`: `{e.violation.text}` does not hold" for e in stats.findings
-    )
-    lines += (f"- {' '.join(line.split())}" for line in summary_lines(stats, coverage, bases))
+    lines = ["# Hunt", "", code(command), "", *stats.opening.markdown_lines(stats.findings), ""]
+    lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
+    for standing, heading in _HEADINGS.items():
+        if entries := stats.entries(standing):
+            lines += ["", f"## {heading}", ""]
+        for entry in entries:
+            first, *advice = map(as_text, _describe_entry(entry))
+            lines += [f"- {first}", *(f"  - {each}" for each in advice)]
+    if checks := dict.fromkeys((*_skipped_checks(bases), *_skipped_at_points(stats))):
+        lines += ["", "## Skipped checks", ""]
+        lines += (f"- {code(plain(text))} ({as_text(why)})" for text, why in checks)
     if stats.points:
         lines += ["", "[Diagrams of the failure points](hunted/points/index.html)"]
-    lines += ["", "## Checks and faults", "", *(f"    {line}" for line in overview)]
+    lines += ["", "## Checks and faults", ""]
+    lines += (f"    {line}" for each in overview for line in each.splitlines())
     lines += ["", "## Coverage", ""]
     lines += [
         f"{len(coverage.states):,} states were observed. Injections by the target's role:",
         "",
     ]
-    lines += [f"| fault | {' | '.join(roles)} |", "| --- |" + " ---: |" * len(roles)]
+    lines += [f"| fault | {' | '.join(map(as_text, roles))} |", "| --- |" + " ---: |" * len(roles)]
     for kind in kinds:
         counts = (str(coverage.injections[kind, role] or "never") for role in roles)
         lines.append(f"| {kind.replace('_', ' ')} | {' | '.join(counts)} |")

@@ -129,7 +129,7 @@ class LocalTrialExecutor:
         if trial.stop_at is not None and not is_shared:
             return replace(request, stop_at=_line_of(trial.stop_at, plan))
         is_search = not is_replay and trial.stop_at is None
-        watch = getattr(trial.base, "watch_seconds", None) if is_search else None
+        watch = trial.base.watch_seconds if is_search else None
         return replace(request, stop_at=ANY_CHECK, watch=watch)
 
     def _explore(

@@ -119,7 +119,7 @@ class TrialRunner:
         services = trial.base.services
         with self._lock:
             if result.verdict != NOT_STARTED:
-                self.stats.record(result, purpose)
+                self.stats.record(result, purpose, trial)
             self.stats.excluded.update((f"the test {name}", why) for name, why in result.left_out)
             new = tuple(
                 e for e in result.violations if (services, e.key) not in self._failed_checks

@@ -12,6 +12,7 @@ from planc.lint.rule import Finding, Rule
 from planc.lint.rule_inputs import File, Subject
 from planc.lint.suppressions import DIFF_RULE, Suppression, Suppressions, unused
 from planc.model.plan import IDLE_FAULTS
+from planc.vocabulary.advisories import ADVISORY_NAMES
 
 UNUSED, UNKNOWN, EMPTY = "unused-allow", "unknown-rule", "allow-without-reason"
 
@@ -85,7 +86,8 @@ def _check_suppressions(
     plans: set[str],
 ) -> Iterator[Diagnostic]:
     """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
-    known = selection.known()
+    # Only a hunt can tell whether the `allow` of an advisory is needed, so it is never unused.
+    known = {*selection.known(), *ADVISORY_NAMES}
     ran = {each.name: each for each in rules}
     unused_allows = unused(allows.entries, ran)
     for suppression in allows.entries:
@@ -105,10 +107,10 @@ def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
     if suppression.rule == IDLE_FAULTS:
         message = f"`allow {IDLE_FAULTS}` has no effect outside a scenario"
         return Finding(suppression.name_span, message, help="move it into each scenario")
-    suggestion = did_you_mean(suppression.rule, [*known, DIFF_RULE, IDLE_FAULTS])
+    suggestion = did_you_mean(suppression.rule, [*sorted(known), DIFF_RULE, IDLE_FAULTS])
     return Finding(
         suppression.name_span,
-        f"there is no lint rule `{suppression.rule}`",
+        f"there is no lint rule or advisory `{suppression.rule}`",
         help=suggestion or "`planc lint --list` shows all rules",
         fix=(Edit(suppression.name_span, suggestion.split("`")[1]),) if suggestion else (),
     )

@@ -2,7 +2,8 @@
 
 An `allow` in a scenario applies to that scenario, and one at the top level applies to the whole
 file. `allow weaker` belongs to `planc diff`, and a scenario's `allow idle-faults` to its verdict,
-so both are ignored here. Suppressed findings are never fixed.
+so both are ignored here. One that names an advisory of `planc hunt` only needs a reason.
+Suppressed findings are never fixed.
 """
 
 from __future__ import annotations

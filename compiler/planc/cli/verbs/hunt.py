@@ -26,8 +26,9 @@ def main(arguments: Sequence[str]) -> int:
     from planc.cli.output.hunt_progress import HuntProgress
     from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.hunt.corpus import Corpus
+    from planc.hunt.exit_rule import exit_status
     from planc.hunt.plurals import plural
-    from planc.hunt.summary import exit_status, terminal_summary
+    from planc.hunt.summary import terminal_summary
     from planc.project.project import Project
     from planc.runner.stack_backend import default_backends
 
@@ -67,6 +68,7 @@ def main(arguments: Sequence[str]) -> int:
         first_only=options.first,
         plain_random=options.random,
         only_points=options.points,
+        strict=options.strict,
         started=started,
     )
     hunt = Hunt(project, request, corpus)
@@ -103,10 +105,10 @@ def _parser() -> Parser:
         "Search for fault schedules that violate an invariant, and save each finding as a plan.",
         examples=["planc hunt plans/store.plan --for 10m", "planc hunt --runs 100 --seed 7"],
         statuses={
-            CLEAN: "the opening is complete, and every schedule finished and passed",
-            FINDINGS: "there is a new finding, or an earlier one without `xfail` still fails",
+            CLEAN: "the opening is complete, and only advisories and known bugs have failed",
+            FINDINGS: "there is a finding, new or earlier; with --strict, also an advisory",
             CANNOT_RUN: "nothing could run",
-            INCONCLUSIVE: "a schedule hit a known bug, was inconclusive, or did not run to its end",
+            INCONCLUSIVE: "the opening is incomplete, or a run under tolerated faults is undecided",
         },
     )
     parser.paths()
@@ -116,6 +118,8 @@ def _parser() -> Parser:
     parser.option("--runs", type=whole_number(1, limits.CAP), metavar="N",
                   help="maximum number of schedules; replays and points do not count")  # fmt: skip
     parser.option("-x", "--first", action="store_true", help="stop at the first finding")
+    parser.option("--strict", action="store_true",
+                  help="also fail for advisories that no `allow` accepts")  # fmt: skip
     parser.option("--points", action="store_true",
                   help="only try the failure points of each operation and recovery")  # fmt: skip
     parser.option("--random", action="store_true",
@@ -132,7 +136,7 @@ def _parser() -> Parser:
     parser.dask()
     parser.section("output")
     parser.option("--corpus", type=Path, metavar="DIR",
-                  help="folder that accumulates seeds and coverage across hunts")  # fmt: skip
+                  help="folder with which a hunt continues where the last one ended")  # fmt: skip
     parser.option(
         "--save", type=Path, metavar="DIR", help="folder for findings (default: plans/found)"
     )
