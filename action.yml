@@ -1,5 +1,5 @@
 name: planc
-description: Check, lint and compare test plans in a pull request, run them, and keep the reports.
+description: Check, lint and compare test plans in a pull request, run them, hunt for bugs, and keep the reports.
 author: planc
 branding:
   icon: check-circle
@@ -39,8 +39,14 @@ inputs:
   merge:
     description: A folder with the downloaded reports of all shards. They are merged and gated, and nothing is run.
     default: ''
+  hunt:
+    description: How long to hunt for bugs, such as `5m`; empty means no hunt. Like a run, a hunt executes code from the plans.
+    default: ''
+  hunt-arguments:
+    description: Further arguments of `planc hunt`, such as `--strict`, separated by spaces.
+    default: ''
   inconclusive:
-    description: The result, `fail` or `pass`, if nothing failed but a scenario was inconclusive or all were skipped.
+    description: The result, `fail` or `pass`, if nothing failed but a scenario or the hunt was inconclusive, or all were skipped.
     default: fail
   unavailable:
     description: The result, `fail` or `pass`, if a scenario is skipped because a program or a capability is missing.
@@ -67,7 +73,7 @@ outputs:
     value: ${{ steps.check.outputs.sarif }}
   reports:
     description: The folder of the reports.
-    value: ${{ steps.run.outputs.reports }}
+    value: ${{ steps.run.outputs.reports || steps.hunt.outputs.reports }}
   coverage:
     description: The merged code coverage as Cobertura XML; empty unless the run measured it.
     value: ${{ steps.run.outputs.coverage }}
@@ -176,7 +182,7 @@ runs:
     # the job, but on any other machine the setting would stay, so that is left to its owner.
     - id: network
       name: Allow the test network
-      if: ${{ steps.check.outcome == 'success' && !cancelled() && inputs.run == 'true' && inputs.merge == '' && inputs.on != 'sim' }}
+      if: ${{ steps.check.outcome == 'success' && !cancelled() && (inputs.run == 'true' || inputs.hunt != '') && inputs.merge == '' && inputs.on != 'sim' }}
       shell: bash
       run: |
         setting=kernel.apparmor_restrict_unprivileged_userns
@@ -230,10 +236,63 @@ runs:
         fi
         exit "$status"
 
+    # A cache cannot be changed, so each job saves a new one, and the next restores the newest. A pull
+    # request sees its own caches first, and then those of its base and of the default branch.
+    - id: corpus
+      name: Restore the corpus
+      if: ${{ steps.check.outcome == 'success' && !cancelled() && inputs.hunt != '' && inputs.merge == '' }}
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ runner.temp }}/planc-corpus
+        key: planc-hunt:${{ github.job }}:${{ inputs.artifact-name }}:${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: 'planc-hunt:${{ github.job }}:${{ inputs.artifact-name }}:'
+
+    - id: hunt
+      name: Hunt for bugs
+      if: ${{ steps.check.outcome == 'success' && !cancelled() && inputs.hunt != '' && inputs.merge == '' }}
+      shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        PLANS: ${{ inputs.paths }}
+        BACKEND: ${{ inputs.on }}
+        TIME: ${{ inputs.hunt }}
+        ARGUMENTS: ${{ inputs.hunt-arguments }}
+        INCONCLUSIVE: ${{ inputs.inconclusive }}
+      run: |
+        read -rd '' -a plans <<<"$PLANS" || true
+        read -rd '' -a more <<<"$ARGUMENTS" || true
+        echo "reports=$PWD/reports" >>"$GITHUB_OUTPUT"
+        began="$RUNNER_TEMP/planc-hunt-began"
+        touch "$began"
+        status=0
+        planc hunt "${plans[@]}" ${BACKEND:+--on "$BACKEND"} --for "$TIME" --corpus "$RUNNER_TEMP/planc-corpus" \
+          "${more[@]}" | tee "$RUNNER_TEMP/planc-hunt.log" || status=$?
+        # planc.yaml may name another folder for the reports.
+        report="$(sed -n '$s/^report: //p' "$RUNNER_TEMP/planc-hunt.log")"
+        if [ -f "$report" ]; then
+          cat "$report" >>"$GITHUB_STEP_SUMMARY"
+          if ! [ "$report" -ef reports/hunt.md ]; then mkdir -p reports && cp -R "${report%.md}"* reports/; fi
+        fi
+        # A finding may be saved beside its plan, so the copies keep their paths.
+        find . \( -path ./reports -o -name '.?*' \) -prune -o -name '*.plan' -newer "$began" -print0 |
+          while IFS= read -rd '' plan; do mkdir -p "reports/found/${plan%/*}" && cp "$plan" "reports/found/$plan"; done
+        if [ "$status" = 3 ] && [ "$INCONCLUSIVE" = pass ]; then
+          echo "::warning title=planc::the hunt has no finding, but was inconclusive; see the summary"
+          exit 0
+        fi
+        exit "$status"
+
+    - name: Save the corpus
+      if: ${{ always() && steps.hunt.outputs.reports != '' }}
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ runner.temp }}/planc-corpus
+        key: ${{ steps.corpus.outputs.cache-primary-key }}
+
     - name: Keep the reports
-      if: ${{ always() && inputs.upload == 'true' && steps.run.outputs.reports != '' }}
+      if: ${{ always() && inputs.upload == 'true' && (steps.run.outputs.reports != '' || steps.hunt.outputs.reports != '') }}
       uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact-name }}
-        path: ${{ steps.run.outputs.reports }}
+        path: ${{ steps.run.outputs.reports || steps.hunt.outputs.reports }}
         if-no-files-found: ignore

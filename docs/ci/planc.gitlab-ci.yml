@@ -4,8 +4,9 @@
 #     - local: vendor/planc/docs/ci/planc.gitlab-ci.yml
 #   variables:
 #     PLANC_ON: local
+#     PLANC_HUNT: 5m
 #
-# Only `planc:run` executes code from the plans. The other jobs only read them.
+# Only `planc:run` and `planc:hunt` execute code from the plans. The other jobs only read them.
 
 # Without these rules a merge request's pipeline has only `planc:diff`, and failing plans can be merged.
 # If your project has `workflow: rules` of its own, they replace these and must allow `merge_request_event`.
@@ -23,6 +24,8 @@ variables:
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance weaker
   PLANC_ARGUMENTS: ''         # further arguments of planc run; --coverage publishes the code coverage
   PLANC_UNAVAILABLE: fail     # `pass` accepts scenarios that are skipped for a missing program or capability
+  PLANC_HUNT: ''              # how long each merge request hunts for bugs, such as 5m; empty means no hunt
+  PLANC_HUNT_ARGUMENTS: ''    # further arguments of planc hunt, such as --strict
 
 .planc:
   image: python:3.11
@@ -86,3 +89,24 @@ planc:run:
       coverage_report:
         coverage_format: cobertura
         path: reports/_coverage/coverage.xml
+
+# All merge requests share one corpus, so each hunt continues where the last one ended.
+planc:hunt:
+  extends: .planc
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $PLANC_HUNT != ""
+  script:
+    - planc hunt $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --for "$PLANC_HUNT" --corpus .planc-corpus $PLANC_HUNT_ARGUMENTS
+  cache:
+    key: planc-hunt
+    paths:
+      - .planc-corpus/
+    when: always              # a hunt that fails has made progress too
+  artifacts:
+    when: always
+    expose_as: planc hunt     # links hunt.md with its matrix in the merge request
+    paths:
+      - reports/
+  after_script:
+    # A finding may be saved beside its plan, so the copies keep their paths.
+    - git ls-files -z --others --modified '*.plan' ':!reports' | xargs -0 -r -I{} install -D -m 644 {} reports/found/{}

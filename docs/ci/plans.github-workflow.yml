@@ -2,7 +2,10 @@
 # It uses `pull_request` and not `pull_request_target`, because a run executes code from the plans,
 # and plans from forks must not get secrets.
 name: plans
-on: [pull_request]
+on:
+  pull_request:
+  push:
+    branches: [main]                  # each new pull request continues the hunt of this branch
 
 permissions:
   actions: read                       # for code scanning in a private repository
@@ -29,6 +32,7 @@ jobs:
           'on': sim
           fail-on: weaker
           arguments: --coverage       # adds the table of code coverage to the comment
+          hunt: 5m                    # it needs a scenario with a `run`
 
       - if: ${{ !cancelled() && steps.planc.outputs.reports != '' }}
         uses: mikepenz/action-junit-report@v5

@@ -26,7 +26,7 @@ def test_gitlab_accepts_it() -> None:
 
 def test_every_job_inherits_a_template() -> None:
     jobs = {name: job for name, job in GITLAB.items() if name.startswith("planc:")}
-    assert set(jobs) == {"planc:check", "planc:lint", "planc:diff", "planc:run"}
+    assert set(jobs) == {"planc:check", "planc:lint", "planc:diff", "planc:run", "planc:hunt"}
     assert all(job["extends"] in GITLAB for job in jobs.values())
     assert GITLAB[".planc-findings"]["artifacts"]["reports"]["codequality"] == REPORT
 

@@ -24,6 +24,7 @@ from lxml import etree
 from tests.support.schemas import require_gitlab, require_sarif
 
 from .conftest import ROOT, commit, environment, git
+from .workflow import FAILING_HUNT
 
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
@@ -94,10 +95,11 @@ def act(
     *,
     head: str = "us/shop",
     private: bool = False,
+    hunt: str = "",
 ) -> Job:
     """Run the documented workflow for a pull request, in a clone that the runner makes."""
     workflow = scratch / "plans.yml"
-    workflow.write_text(text or WORKFLOW.read_text())
+    workflow.write_text((text or WORKFLOW.read_text()).replace("hunt: 5m", f"hunt: '{hunt}'"))
     request = {"number": 7, "base": {"ref": "main"}, "head": {"repo": {"full_name": head}}}
     event = {"number": 7, "pull_request": request, "repository": {"private": private}}
     (scratch / "event.json").write_text(json.dumps(event))
@@ -105,6 +107,7 @@ def act(
     kept.mkdir()
     replaced = {
         "actions/checkout@v7": RUNNERS / "actions/checkout",
+        "actions/cache@v5": RUNNERS / "actions/cache",
         "actions/setup-python@v6": RUNNERS / "actions/setup-python",
         "actions/upload-artifact@v7": RUNNERS / "actions/upload-artifact",
         "mikepenz/action-junit-report@v5": RUNNERS / "actions/junit-report",
@@ -199,6 +202,27 @@ def test_only_permitted_results_are_published(
     job = act(repository, tmp_path, source, tmp_path, text, head=head, private=private)
     assert job.status == 0, job.log
     assert {"check", "gh.txt", "sarif"} & set(os.listdir(job.kept)) == published
+
+
+@needs_act
+def test_a_hunt_that_fails_saves_its_corpus(repository: Path, tmp_path: Path, source: Path) -> None:
+    change(repository, "wait 10ms", "wait 30ms")
+    (tmp_path / "python").symlink_to("/bin/true")
+    real = Path(sys.executable).with_name("planc")
+    (tmp_path / "planc").write_text(
+        f'#!/bin/bash\nif [ "$1" != hunt ]; then exec "{real}" "$@"; fi\n{FAILING_HUNT}\n'
+    )
+    (tmp_path / "planc").chmod(0o755)
+    text = WORKFLOW.read_text().replace("fail-on: weaker", "drift: 'false'")
+    job = act(repository, tmp_path, source, tmp_path, text, hunt="5m")
+    assert (job.status, job.ended("Hunt for bugs")) == (1, "Failure"), job.log
+    assert (job.kept / "cache/progress").exists()
+    key, prefix = (job.kept / "cache-keys.txt").read_text().split()
+    assert key.startswith(prefix)
+    assert key != prefix
+    assert (job.kept / "cache-saved.txt").read_text().split() == [key]
+    assert (job.kept / "artifact/found/plans/found/lost.plan").exists()
+    assert "| restarts | FAILED |" in job.log
 
 
 @needs_act

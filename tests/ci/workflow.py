@@ -15,6 +15,16 @@ from .conftest import ROOT, environment
 
 ACTION: dict[str, Any] = yaml.safe_load((ROOT / "action.yml").read_text("utf-8"))
 GITLAB: dict[str, Any] = yaml.safe_load((ROOT / "docs/ci/planc.gitlab-ci.yml").read_text("utf-8"))
+FAILING_HUNT = r"""
+while [ "$1" != --corpus ]; do shift; done
+mkdir -p "$2" plans/found "${REPORTS:=reports}/hunted"
+touch "$2/progress" "$REPORTS/hunted/index.html"
+touch -t 209901010000 plans/found/lost.plan "beside its.plan"
+echo "| restarts | FAILED |" >"$REPORTS/hunt.md"
+echo "report: $REPORTS/hunt.md"
+exit 1
+"""
+"""A script that leaves what a hunt with two findings does."""
 _EXPRESSION = re.compile(r"\$\{\{\s*(.*?)\s*\}\}")
 
 
