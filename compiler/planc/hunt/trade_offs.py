@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc.hunt.statement_filter import is_cross_service_check
 from planc.hunt.syntax_node_helpers import words_in
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
@@ -19,7 +18,7 @@ from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
 from planc_runtime.results.summary import ExitSummary, FaultSummary
 from planc_vocabulary.hunt_faults import DELAY_KINDS
-from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 
 _LINK_KINDS = (DELAY_KINDS - {"pause", "slow_disk"}) | {"cut_silently", "cut_mid_reply"}
 _OUTAGE_KINDS = _LINK_KINDS | {"pause", *DOWN_KINDS}
@@ -36,7 +35,7 @@ def trade_off_of(
     if kind := _of_added_check(trial.base, violation.check):
         return kind
     exits = [each for each in result.exits if _started_in_outage(trial, result.faults, each)]
-    if exits and _follows_from(trial.base, violation, exits, result.exits):
+    if exits and _follows_from(trial.base, result, violation, exits):
         return AdvisoryKind.EXIT_WITHOUT_DEPENDENCY
     return None
 
@@ -94,26 +93,31 @@ def _kind_of_check(check: n.Node | None) -> AdvisoryKind | None:
 
 def _follows_from(
     base: BaseScenario,
+    result: TrialResult,
     violation: TrialViolation,
     excused: Sequence[ExitSummary],
-    exits: Sequence[ExitSummary],
 ) -> bool:
     """Return whether a violation is one of the excused exits, or fails only because of them."""
-    unexcused = [each for each in exits if each not in excused and not each.cause]
-    down = {each.node for each in excused}
+    unexcused = {each.node for each in result.exits if each not in excused and not each.cause}
     if violation.kind is ResultKind.UNEXPECTED_EXIT:
-        return violation.node in down and all(each.node != violation.node for each in unexcused)
-    # A node that its restart policy has started again keeps no check from passing.
-    down -= {each.node for each in excused if each.cause and _is_supervised(base, each.node)}
+        return violation.node in {each.node for each in excused} - unexcused
+    down = {each.node for each in excused if _stays_down(base, result.faults, each)}
     if unexcused or not down or violation.is_runaway:
         return False
     if violation.kind is ResultKind.NOT_SERVING and (model := _model_of(base, violation.node)):
         needed = _dependencies(base, model)
         return violation.node in down or any(e.spelling_of(node) for e in needed for node in down)
-    if violation.check is not None and is_cross_service_check(violation.check):
-        # Nothing arrives while the node that delivers it is down, but nothing arrives twice either.
-        return violation.symptom != DUPLICATED
+    # A check of data is undecided while it waits for a node, so its failure has another cause.
     return violation.concern == "liveness"
+
+
+def _stays_down(base: BaseScenario, faults: Sequence[FaultSummary], exited: ExitSummary) -> bool:
+    """Return whether neither a restart policy nor the plan has started a node after its exit."""
+    model = _model_of(base, exited.node)
+    if exited.cause and model is not None and model.has_restart_policy:
+        return False
+    starts = (each for each in faults if each.kind == "start" and each.hold != "skipped")
+    return not any(exited.node in each.targets and each.start >= exited.at for each in starts)
 
 
 def _started_in_outage(trial: Trial, faults: Sequence[FaultSummary], exited: ExitSummary) -> bool:
@@ -170,11 +174,6 @@ def _dependencies(base: BaseScenario, model: FaultModel) -> list[FaultModel]:
     for _ in others:
         names.update(*(each.dependencies for each in others if each.cluster in names))
     return [each for each in others if each.cluster in names]
-
-
-def _is_supervised(base: BaseScenario, node: str) -> bool:
-    model = _model_of(base, node)
-    return model is not None and model.has_restart_policy
 
 
 def _model_of(base: BaseScenario, node: str) -> FaultModel | None:
