@@ -226,13 +226,15 @@ def test_only_the_checks_that_wait_for_the_node_belong_to_its_exit():
     found = {
         NOT_READY: True,
         replace(hung, node="app1"): True,
-        replace(LOST, check=appears): False,
+        replace(LOST, check=appears): True,
+        replace(LOST, check=appears, symptom="duplicated"): False,
         hung: False,
         LOST: False,
     }
     assert {each: bool(name_of(trial, each, *AWAY, exits=exits)) for each in found} == found
     assert not name_of(trial, NOT_READY, *AWAY, exits=(*exits, exited(0, 1.2, "side1")))
-    assert not name_of(trial, NOT_READY, *AWAY, fault("start", "app1", 6, 6), exits=exits)
+    started_again = (*AWAY, fault("start", "app1", 6, 6))
+    assert not any(name_of(trial, each, *started_again, exits=exits) for each in found)
 
 
 def test_an_exit_that_a_restart_policy_has_undone_explains_nothing():

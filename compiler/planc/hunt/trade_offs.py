@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
+from planc.hunt.statement_filter import is_cross_service_check
 from planc.hunt.syntax_node_helpers import words_in
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
@@ -18,7 +19,7 @@ from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
 from planc_runtime.results.summary import ExitSummary, FaultSummary
 from planc_vocabulary.hunt_faults import DELAY_KINDS
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
 _LINK_KINDS = (DELAY_KINDS - {"pause", "slow_disk"}) | {"cut_silently", "cut_mid_reply"}
 _OUTAGE_KINDS = _LINK_KINDS | {"pause", *DOWN_KINDS}
@@ -107,7 +108,10 @@ def _follows_from(
     if violation.kind is ResultKind.NOT_SERVING and (model := _model_of(base, violation.node)):
         needed = _dependencies(base, model)
         return violation.node in down or any(e.spelling_of(node) for e in needed for node in down)
-    # A check of data is undecided while it waits for a node, so its failure has another cause.
+    if violation.check is not None and is_cross_service_check(violation.check):
+        # Work waits while its worker is down. The opening starts the worker again, and so finds a
+        # real loss.
+        return violation.symptom != DUPLICATED
     return violation.concern == "liveness"
 
 
