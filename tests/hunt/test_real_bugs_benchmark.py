@@ -9,7 +9,7 @@ import pytest
 from tests.benchmarks.real_bugs.__main__ import parse
 from tests.benchmarks.real_bugs.manifest import PAIRS, Pair, load_pairs
 from tests.benchmarks.real_bugs.measurement import replay_findings
-from tests.benchmarks.real_bugs.workspace import BLIND, INFORMED, Workspace, first_seen
+from tests.benchmarks.real_bugs.workspace import BLIND, INFORMED, Workspace, printed_findings
 
 from planc.format import format_source
 from planc.project.project import Project
@@ -76,6 +76,16 @@ def test_only_a_finding_that_separates_the_versions_counts(buggy: str, fixed: st
     assert row.is_broken == (buggy == "error")
 
 
-def test_a_finding_keeps_its_time_when_shrinking_renames_it() -> None:
-    assert first_seen({EARLY: 5}, [LATE], now=40) == {LATE: 5}
-    assert first_seen({EARLY: 5}, [EARLY, LATE], now=40) == {EARLY: 5, LATE: 40}
+def test_each_scenario_of_a_printed_finding_is_replayed_alone(tmp_path: Path) -> None:
+    output = "found plans/a.plan: x\nadvisory plans/b.plan: y\nfound before: plans/c.plan: z\n"
+    assert printed_findings(output) == [Path("plans/a.plan"), Path("plans/b.plan")]
+    workspace = Workspace(ALL[0], tmp_path, tmp_path, blind=True)
+    for name, titles in (("a", "12"), ("a_part_2", "3")):
+        scenarios = "".join(f'scenario "{each}" {{\n  wait 1s\n}}\n' for each in titles)
+        (tmp_path / f"plans/{name}.plan").write_text(f'plan "p"\n{scenarios}')
+
+    times = workspace.split({Path("plans/a.plan"): 5})
+
+    assert [*times.values()] == [5, 5, 5]
+    for title, path in zip("123", times, strict=True):
+        assert (tmp_path / path).read_text().split('"')[3::2] == [title]

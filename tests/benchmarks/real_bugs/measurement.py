@@ -51,11 +51,12 @@ class Benchmark:
         hunt = hunted.hunt(self.hunt_options)
         row = Row(("", ""), counts=bool(hunt.findings), is_broken=False)
         if version == "buggy" and pair.fixed:
+            scenarios = hunted.split(hunt.findings)
             # The fixed version's own findings may have the same names, so it gets a new copy.
             fixed = self._workspace(pair, "fixed", blind=True, suffix="-replay")
             shutil.copytree(hunted.root / "plans", fixed.root / "plans", dirs_exist_ok=True)
             copies = {"buggy": hunted, "fixed": fixed}
-            row = replay_findings(hunt.findings, lambda finding, on: copies[on].run(finding))
+            row = replay_findings(scenarios, lambda finding, on: copies[on].run(finding))
         times = ", ".join(f"{each:.0f} s" for each in sorted(hunt.findings.values())) or "none"
         return replace(
             row,
@@ -71,7 +72,7 @@ class Benchmark:
 
 
 def replay_findings(times: Mapping[Path, float], run: Callable[[Path, Version], str]) -> Row:
-    """Find the earliest finding that fails on the buggy version and passes on the fixed one."""
+    """Find the earliest scenario that fails on the buggy version and passes on the fixed one."""
     replays: list[list[str]] = []
     result, seconds = "missed", None
     for finding in sorted(times, key=times.__getitem__):

@@ -4,13 +4,19 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+
+from planc.hunt.finding_text import with_one_scenario
+from planc.source.load import from_text
+from planc.syntax import parse
+from planc.syntax.nodes import Scenario
 
 from .manifest import Pair
 from .reproduction import BUG_SHOWN
@@ -25,7 +31,7 @@ _POLL_SECONDS = 0.25
 class Hunt:
     status: int
     findings: Mapping[Path, float]
-    """The seconds after which each finding was first saved, by its path in the project."""
+    """The seconds after which each finding or advisory was printed, by its path in the project."""
 
 
 class Workspace:
@@ -42,7 +48,9 @@ class Workspace:
     def run(self, plan: Path) -> str:
         """Return the verdict of a plan. The exit status would not tell a failure from an error."""
         reports = self.root / "runs" / plan.stem
-        self._start(plan.stem, "-m", "planc", "run", str(plan), "--reports", str(reports)).wait()
+        # Without `--runxfail`, an advisory would be skipped.
+        options = ("--reports", str(reports), "--", "--runxfail")
+        self._start(plan.stem, "-m", "planc", "run", str(plan), *options).wait()
         summary = reports / "summary.json"
         return str(json.loads(summary.read_bytes())["verdict"]) if summary.exists() else "error"
 
@@ -52,29 +60,39 @@ class Workspace:
         return {0: "passed", BUG_SHOWN: "failed"}.get(status, "error")
 
     def hunt(self, options: Sequence[str]) -> Hunt:
-        written, start = self._plans(), time.monotonic()
+        start, log = time.monotonic(), self.root / "hunt.log"
         findings: dict[Path, float] = {}
         with self._start("hunt", "-m", "planc", "hunt", *options) as process:
             while True:
                 status = process.poll()
-                present = self._plans() - written
-                if present != findings.keys():
-                    # A renamed finding is saved before its draft is removed.
-                    time.sleep(_POLL_SECONDS)
-                    seconds = time.monotonic() - start
-                    findings = first_seen(findings, self._plans() - written, seconds)
+                printed = printed_findings(log.read_text(errors="replace"))
+                if new := [each for each in printed if each not in findings]:
+                    findings |= dict.fromkeys(new, time.monotonic() - start)
                     self._record(findings)
                 if status is not None:
-                    return Hunt(status, findings)
+                    # A finding may have been withdrawn since.
+                    kept = {e: at for e, at in findings.items() if (self.root / e).exists()}
+                    return Hunt(status, kept)
                 time.sleep(_POLL_SECONDS)
+
+    def split(self, findings: Mapping[Path, float]) -> dict[Path, float]:
+        """Copy each scenario into a plan of its own, which has the time of its finding."""
+        times = {}
+        for finding, seconds in findings.items():
+            main = self.root / finding
+            for file in (main, *sorted(main.parent.glob(f"{main.stem}_part_*.plan"))):
+                tree, _ = parse(from_text(text := file.read_text(), file.name))
+                scenarios = (each for each in tree.declarations if isinstance(each, Scenario))
+                for number, scenario in enumerate(scenarios, 1):
+                    copy = file.with_stem(f"{file.stem}_scenario_{number}")
+                    copy.write_text(with_one_scenario(text, tree, scenario))
+                    times[copy.relative_to(self.root)] = seconds
+        return times
 
     def _record(self, findings: Mapping[Path, float]) -> None:
         times = {str(path): round(seconds, 1) for path, seconds in findings.items()}
         (self.root / "findings.json").write_text(json.dumps(times, indent=1) + "\n")
         print(f"{self.root.name}: {times}", file=sys.stderr, flush=True)
-
-    def _plans(self) -> set[Path]:
-        return {each.relative_to(self.root) for each in (self.root / "plans").rglob("*.plan")}
 
     def _start(self, log: str, *arguments: str, **variables: str) -> subprocess.Popen[bytes]:
         with (self.root / f"{log}.log").open("w") as output:
@@ -87,12 +105,6 @@ class Workspace:
             )
 
 
-def first_seen(
-    earlier: Mapping[Path, float], present: Iterable[Path], now: float
-) -> dict[Path, float]:
-    """Date the present findings. Shrinking renames a finding, which then keeps its time."""
-    times = {path: earlier.get(path, now) for path in present}
-    added, removed = times.keys() - earlier.keys(), earlier.keys() - times.keys()
-    if len(added) == len(removed) == 1:
-        times[added.pop()] = earlier[removed.pop()]
-    return times
+def printed_findings(output: str) -> list[Path]:
+    """Return the files of the findings and advisories that the output of a hunt announces."""
+    return [Path(each) for each in re.findall(r"(?m)^(?:found|advisory) (\S+\.plan): ", output)]
