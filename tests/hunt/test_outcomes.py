@@ -247,7 +247,7 @@ def test_unclaimed_faults_are_labelled_and_random_ones_come_last(kind: str, labe
     executor = Executor(lambda trial: failed() if kind in kinds(trial) else PASSED)
     hunt(executor, 9)
     assert not any("skew" in kinds(each) for each in executor.trials[:6])
-    assert f"It needs {label}, which the plans do not claim to tolerate." in saved()[0]
+    assert f"This is an advisory: a failure that needs {label}." in saved()[0]
     assert exit_status(hunt(executor, 6, service="tolerates delays, crash")) == 0
 
 
@@ -257,8 +257,9 @@ def test_a_power_cut_is_not_blamed_for_a_bug_that_a_crash_shows() -> None:
             failed() if trial.extra_kind and kinds(trial) & {"crash", "lose_unsynced"} else PASSED
         )
 
-    hunt(rule, 6)
-    assert "do not claim" not in saved()[0]
+    [finding] = hunt(rule, 6).findings
+    assert finding.advisory is None
+    assert "advisory" not in saved()[0]
 
 
 def test_an_unclaimed_fault_is_not_blamed_unless_a_run_without_it_has_passed() -> None:
@@ -268,7 +269,7 @@ def test_an_unclaimed_fault_is_not_blamed_unless_a_run_without_it_has_passed() -
 
     executor = Executor(rule)
     hunt(executor, 6)
-    assert "It has a power cut. The hunt could not check" in saved()[0]
+    assert "could not check whether the tolerated faults are enough" in saved()[0]
 
 
 def test_every_base_scenario_gets_a_turn_before_any_gets_a_second() -> None:
@@ -327,8 +328,8 @@ def test_schedules_share_a_real_cluster_and_a_failure_is_shrunk_to_its_own() -> 
 
 
 def test_a_failure_with_too_many_nodes_down_is_labelled() -> None:
-    hunt(lambda _: failed(excess_down=2))
-    assert "It needs 2 nodes of a cluster down at once" in saved()[0]
+    hunt(lambda e: failed(excess_down=2) if e.schedule else PASSED, service="tolerates crash")
+    assert "a failure that needs more nodes down than the plan allows" in saved()[0]
 
 
 def test_a_fault_that_the_backend_lacks_is_dropped_without_counting() -> None:

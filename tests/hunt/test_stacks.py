@@ -121,12 +121,10 @@ def test_a_finding_is_saved_and_replays(stack, capfd: pytest.CaptureFixture[str]
     stack(check="catches memory_only\n  expect history is linearizable")
     hunt = ["hunt", "--plant", "memory_only", "--runs", "4", "--seed", "1", "-n", "1"]
     assert main(hunt) == 1, capfd.readouterr()
-    # A loss in a crash does not explain one in a graceful restart, so each is a finding.
-    findings = list(Path("plans").glob("history*.plan"))
-    faults = [re.findall(r"(crash|restart) db", each.read_text())[0] for each in findings]
-    assert sorted(faults) == ["crash", "restart"]
-    for each in findings:
-        assert main(["run", str(each), "--plant", "memory_only"]) == 1, capfd.readouterr()
+    # A loss in a crash does not explain one in a graceful restart, so each has a scenario.
+    finding = Path("plans/history_is_linearizable.plan")
+    assert set(re.findall(r"(crash|restart) db", finding.read_text())) == {"crash", "restart"}
+    assert main(["run", str(finding), "--plant", "memory_only"]) == 1, capfd.readouterr()
 
 
 COMPOSE = """services:

@@ -57,7 +57,9 @@ class Failure:
     @property
     def failed_round(self) -> int:
         last = len(self.trial.earlier)
-        return last if self.trial.episode is None else min(self.result.failed_round, last)
+        if self.trial.episode is None or not self.result.rounds:
+            return last
+        return min(self.result.failed_round, last)
 
     @property
     def culprit(self) -> Trial:

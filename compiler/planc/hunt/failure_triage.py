@@ -15,14 +15,14 @@ from functools import partial
 from planc.hunt.episode_confirmation import EpisodeConfirmation
 from planc.hunt.failure_confirmation import Confirmation, Confirmer
 from planc.hunt.failure_grouping import Failure, failures_of, has_symptom
-from planc.hunt.failure_signature import Symptom, symptom_of, without_kinds
+from planc.hunt.failure_signature import Symptom, is_outage, symptom_of, without_kinds
 from planc.hunt.finding_file import FindingFile, Scenario, State
 from planc.hunt.finding_history import EarlierScenario, History
 from planc.hunt.finding_ledger import FindingObserver, Ledger, episodes_of
 from planc.hunt.point_confirmation import PointConfirmation
 from planc.hunt.schedule_confirmation import ScheduleConfirmation
 from planc.hunt.stats import HuntStats
-from planc.hunt.trial import PlanFile, Trial
+from planc.hunt.trial import Episode, PlanFile, Trial
 from planc.hunt.trial_result import UNFINISHED, TrialResult, ViolationKey
 from planc.hunt.unclaimed_faults import with_claimed_faults
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
@@ -137,32 +137,42 @@ class Triage:
         self, failure: Failure, *, confirm: bool = True, replaces: Trial | None = None
     ) -> None:
         draft = self._draft_of(failure, replaces) if confirm else None
-        if failure.advisory is not None and failure.advisory.accepted:
-            self._ledger.add_accepted(failure, episodes_of(failure))
-            self._queue_remainder(failure, ())
-            reason = "it is an accepted advisory"
-        elif (earlier := self._earlier_scenario(failure)) is not None:
-            self._meet_again(earlier, failure)
-            reason = f"{earlier.file.path} has its cause"
-        elif (found := self._scenario_for(failure, draft)) is not None:
-            file, scenario = found
-            self._ledger.count_episodes(scenario, episodes_of(failure))
-            self._queue_remainder(failure, scenario)
-            reason = f"another scenario of {file.path} has its cause"
-        else:
+        if not (reason := self._explain(failure, episodes_of(failure), draft)):
             self._save(failure, draft, confirm=confirm)
-            return
-        if draft is not None:
+        elif draft is not None:
             self._ledger.remove(draft, reason)
+
+    def _explain(self, failure: Failure, episodes: list[Episode], own: Scenario | None) -> str:
+        """If a failure needs no scenario of its own, count it and return why."""
+        if failure.advisory is not None and failure.advisory.accepted:
+            self._ledger.add_accepted(failure, episodes)
+            self._queue_remainder(failure, ())
+            return "it is an accepted advisory"
+        if (earlier := self._earlier_scenario(failure)) is not None:
+            self._meet_again(earlier, failure, episodes)
+            return f"{earlier.file.path} has its cause"
+        if (found := self._scenario_for(failure, own)) is not None:
+            file, scenario = found
+            self._ledger.count_episodes(scenario, episodes)
+            self._queue_remainder(failure, scenario)
+            return f"the scenario {scenario.occasion} in {file.path} has its cause"
+        return ""
 
     def _save(self, failure: Failure, draft: Scenario | None, *, confirm: bool) -> None:
         state = State.QUEUED if confirm else State.UNCONFIRMED
+        home = self._ledger.file_for(failure)
+        if draft is not None and home is not None and draft not in home.scenarios:
+            self._ledger.remove(draft, f"its reduced form belongs to {home.path}")
+            draft = None
         if draft is None:
             scenario = Scenario(failure, failure.signature, state, episodes=episodes_of(failure))
             self._ledger.add(scenario, self._remark_on(failure))
         else:
+            # The next hunt will meet it with the symptom of the draft again.
+            symptoms = dict.fromkeys((*failure.signature.symptoms, *draft.signature.symptoms))
             scenario = draft
-            scenario.failure, scenario.signature, scenario.state = failure, failure.signature, state
+            scenario.signature = replace(failure.signature, symptoms=tuple(symptoms))
+            scenario.failure, scenario.state = failure, state
             self._ledger.update(scenario)
             self._ledger.report(scenario, failure)
         file = self._ledger.file_of(scenario)
@@ -199,10 +209,16 @@ class Triage:
     def _draft_of(self, failure: Failure, replaces: Trial | None) -> Scenario | None:
         """Return the unconfirmed scenario of which a failure is the reduced form."""
         for _, each in self._ledger.scenarios():
-            if each.state is not State.UNCONFIRMED or each.failure.symptom != failure.symptom:
+            if each.state is not State.UNCONFIRMED:
                 continue
-            has_place = failure.signature.cause.place and each.signature == failure.signature
-            if each.failure.trial is replaces or has_place:
+            draft = each.failure
+            # A shared cluster notices an outage with checks of its own, which no plan has.
+            is_same_outage = is_outage(failure.violation) and (
+                is_outage(draft.violation) or draft.violation.check is None
+            )
+            if draft.trial is replaces and (is_same_outage or draft.symptom == failure.symptom):
+                return each
+            if failure.signature.cause.place and each.signature == failure.signature:
                 return each
         return None
 
@@ -230,8 +246,10 @@ class Triage:
             return f"{what} has the same symptom, but not this cause."
         return ""
 
-    def _meet_again(self, earlier: EarlierScenario, failure: Failure) -> None:
-        self._ledger.add_earlier(earlier, failure)
+    def _meet_again(
+        self, earlier: EarlierScenario, failure: Failure, episodes: list[Episode]
+    ) -> None:
+        self._ledger.add_earlier(earlier, failure, episodes)
         self._queue_remainder(failure, earlier.kinds)
         # `planc run` fails once a known bug is fixed. Any other file may be the regression test of
         # a fixed bug, and a file without a signature may fail in another way.
@@ -301,14 +319,27 @@ class Triage:
             self._stats.withdrawn[what] = why
             self._ledger.remove(scenario, why)
             return
-        if failure.advisory is not None and failure.advisory.accepted:
-            self._ledger.remove(scenario, "it is an accepted advisory")
-            self._ledger.add_accepted(failure, scenario.episodes)
-            return
+        # A control may have reduced it to a cause that is on record.
+        has_changed = (failure.signature, failure.advisory) != (
+            original.signature,
+            original.advisory,
+        )
+        if has_changed and (reason := self._explain(failure, scenario.episodes, scenario)):
+            self._ledger.remove(scenario, reason)
+        else:
+            self._improve(scenario, confirmation)
+        # The smaller scenario may have lost a check that only seemed to fail for the same reason.
+        for each in (original.violation, *original.of_history):
+            if symptom_of(each) not in failure.signature.symptoms:
+                result = replace(original.result, folder=original.result.kept)
+                self._examine(replace(original, result=result, violation=each, others=()))
+
+    def _improve(self, scenario: Scenario, confirmation: Confirmation) -> None:
+        original, failure = scenario.failure, confirmation.failure
         signature = failure.signature
         if signature.cause.place and original.trial.script is not None:
             # Later hunts meet the step under the name that this one found, not under another.
-            signature = replace(signature, cause=original.signature.cause)
+            signature = scenario.signature
         occasion = scenario.occasion
         scenario.failure, scenario.signature, scenario.state = failure, signature, State.CONFIRMED
         scenario.notes, scenario.catches = confirmation.notes, confirmation.catches
@@ -319,11 +350,6 @@ class Triage:
             self._ledger.notice(" ".join((f"{file.path}, {scenario.occasion}:", *scenario.notes)))
         elif scenario.occasion != occasion:
             self._ledger.notice(f"{file.path}, {scenario.occasion}: the scenario is now smaller.")
-        # The smaller scenario may have lost a check that only seemed to fail for the same reason.
-        for each in (original.violation, *original.of_history):
-            if symptom_of(each) not in signature.symptoms:
-                result = replace(original.result, folder=original.result.kept)
-                self._examine(replace(original, result=result, violation=each, others=()))
 
     def _is_redundant(self, scenario: Scenario) -> bool:
         """Remove a scenario if another has shrunk to a part of its faults since it was saved."""

@@ -14,7 +14,7 @@ from planc.hunt.failure_grouping import Failure
 from planc.hunt.failure_signature import Symptom
 from planc.hunt.finding_file import FindingFile, Scenario
 from planc.hunt.finding_history import EarlierScenario
-from planc.hunt.finding_report import decisive_lines, render_report
+from planc.hunt.finding_report import decisive_lines, render_report, stored_run
 from planc.hunt.finding_store import Finding, FindingStore
 from planc.hunt.finding_titles import occasion_of, promise_of
 from planc.hunt.trial import Episode, PlanFile
@@ -47,11 +47,14 @@ class Ledger:
     def file_of(self, scenario: Scenario) -> FindingFile | None:
         return next((file for file, each in self.scenarios() if each is scenario), None)
 
+    def file_for(self, failure: Failure) -> FindingFile | None:
+        return next((each for each in self._files if each.accepts(failure)), None)
+
     def add(self, scenario: Scenario, remark: str = "") -> FindingFile:
         """Save a scenario in the file of its symptom, render its report, and announce it."""
         failure = scenario.failure
         scenario.logged = decisive_lines(failure.result.folder) or scenario.logged
-        file = next((each for each in self._files if each.accepts(failure)), None)
+        file = self.file_for(failure)
         if is_new := file is None:
             self._files.append(file := FindingFile(self._store, failure, remark))
         assert file is not None
@@ -76,18 +79,20 @@ class Ledger:
         kind = f"an advisory ({advisory.name})" if advisory else "a finding"
         self.notice(f"{file.path}: the failure {scenario.occasion} has turned out to be {kind}")
         report = self._store.report_folder(file.path, scenario.number) / "index.html"
-        if file.scenarios == [scenario]:
+        if file.scenarios == [scenario] and self.file_for(scenario.failure) is None:
             # The path has been printed, so the file changes its kind instead of being replaced.
             file.advisory = advisory
             self.save(file)
             self._show(self._published[file], report if report.exists() else None)
         else:
-            # Its report stays, and is the only one unless the logs of its run were kept.
             file.scenarios.remove(scenario)
-            result = scenario.failure.result
-            scenario.failure = replace(scenario.failure, result=replace(result, folder=result.kept))
+            # The other file gets the report, because later runs have replaced the run's folder.
+            old_number, run = scenario.number, stored_run(report.parent)
+            result = replace(scenario.failure.result, folder=run)
+            scenario.failure = replace(scenario.failure, result=result)
             self.add(scenario)
             self.save(file)
+            self._store.remove_report(file.path, old_number)
 
     def remove(self, scenario: Scenario, reason: str) -> None:
         if (file := self.file_of(scenario)) is None:
@@ -127,8 +132,10 @@ class Ledger:
         if known is None:
             self._show(entry, None)
 
-    def add_earlier(self, scenario: EarlierScenario, failure: Failure) -> None:
-        entry = _entry_of(failure, scenario.file, episodes_of(failure))
+    def add_earlier(
+        self, scenario: EarlierScenario, failure: Failure, episodes: list[Episode]
+    ) -> None:
+        entry = _entry_of(failure, scenario.file, episodes)
         extra_kind = failure.culprit.extra_kind
         # A schedule with an unclaimed fault may also contain all that a finding needs.
         is_incidental = extra_kind and extra_kind not in scenario.kinds

@@ -41,3 +41,10 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
         # The finding is saved already, and a full disk must not keep it from being printed.
         shutil.rmtree(reports, ignore_errors=True)
         return None
+
+
+def stored_run(reports: Path) -> Path | None:
+    """Return the folder of the run from which `render_report` has made a report directory."""
+    from planc_runtime.report import read_run
+
+    return next((each.folder for each in read_run(reports).scenarios), None)

@@ -52,10 +52,10 @@ class ScheduleConfirmation(Confirmation):
         yield from self._describe_lost_files()
         outcomes = self._replay(self._replay_count())
         is_smaller = self.failure.trial.schedule != self._original.trial.schedule
-        if outcomes[1:] and not any(outcomes) and is_smaller:
-            # The smaller schedule has failed only by luck. It has still broken a promise.
-            advisory = self.failure.advisory and self._original.advisory
-            self.failure, self.catches = replace(self._original, advisory=advisory), False
+        is_same_kind = self.failure.advisory == self._original.advisory
+        if outcomes[1:] and not any(outcomes) and is_smaller and is_same_kind:
+            # The smaller schedule has failed only by luck.
+            self.failure, self.catches = self._original, False
             yield "This is the original schedule. The other results are those of a smaller one."
         yield from self._describe_replays(outcomes)
 
