@@ -410,7 +410,7 @@ def test_only_the_replay_command_runs_an_advisory(planc: Planc, monkeypatch) -> 
     pages = Path(re.search(r"report: (\S+)", done.out)[1]).parent.rglob("index.html")
     assert any("lose unsynced" in each.read_text() for each in pages)
 
-    skipped = planc("run", str(path))
+    skipped = planc("run")
     assert (skipped.status, "advisory of a hunt" in skipped.out) == (0, True), skipped.out
     replay = re.search(r"Replay with: planc (.*)", path.read_text())[1]
     assert planc(*replay.split()).status == 1
