@@ -38,7 +38,16 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.hand_back_check import check_hand_back
 from planc_runtime.engine.verdicts.reach import Reach
-from planc_runtime.errors import OutOfTime, Overloaded, PlancError, StepFailed, UserCodeFailed
+from planc_runtime.errors import (
+    Aborted,
+    Inconclusive,
+    OutOfTime,
+    Overloaded,
+    PlancError,
+    StepFailed,
+    UnusableSuite,
+    UserCodeFailed,
+)
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.capability_checks import fault_kinds_in, needed_by, require, require_hook
 from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, Protection
@@ -183,8 +192,8 @@ class Lifecycle:
         declaration = self.config.declaration
         try:
             await declaration.body(self.interpreter, **bound(declaration, parameters))
-        except StepFailed as error:
-            if not isinstance(error, UserCodeFailed):
+        except (StepFailed, Inconclusive) as error:
+            if not isinstance(error, Aborted | Overloaded | UnusableSuite | UserCodeFailed):
                 await self.interpreter.explain_failed_step()
             raise
         await self.interpreter.end_body()

@@ -86,6 +86,9 @@ class Conditions:
         async def end_if_dead() -> None:
             while not self.dead_nodes.of_condition(condition):
                 await self.context.observed()
+            # If the exit itself ends the scenario, the missed wait is no second violation.
+            self.observer.check_exits()
+            await self.context.observed()
             early_end.reschedule(0)
 
         try:

@@ -17,7 +17,6 @@ from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
@@ -37,7 +36,6 @@ class DeadNodes:
 
     topology: Topology
     context: EvalContext
-    faults: ActiveFaults
     default_cluster: DefaultCluster
 
     def of_condition(self, condition: Any) -> str:
@@ -46,13 +44,13 @@ class DeadNodes:
             return ""
         match condition:
             case _ if is_plain(condition):
-                return self._if_all_dead(self._nodes_read_by(condition))
+                return all_dead(self.topology, self._nodes_read_by(condition))
             case Either(left=left, right=right):
                 return self.of_condition(left) and self.of_condition(right)
             case Both(left=left, right=right):
                 return self._of_part(left) or self._of_part(right)
             case Probe(what="ready", arguments=(target,)):
-                return _describe([each for each in self._named(target) if self._is_dead(each)])
+                return _describe([each for each in self._named(target) if _is_dead(each)])
             case CallCondition(step=step):
                 return self.of_call(step)
         return ""
@@ -62,7 +60,7 @@ class DeadNodes:
         if not self._has_any:
             return ""
         if step.kind == "http":
-            return self._if_all_dead(self._hosts_of(step.arguments[1]))
+            return all_dead(self.topology, self._hosts_of(step.arguments[1]))
         target = step.options.get("on")
         nodes = self._named(target)
         if step.kind == "call":
@@ -70,11 +68,11 @@ class DeadNodes:
             if client.over in ("python", "exec") or client.program is not None:
                 return ""  # A program may use other nodes than the one that it is given.
             if target is None:
-                return self._if_all_dead(self.default_cluster.nodes_for(client))
+                return all_dead(self.topology, self.default_cluster.nodes_for(client))
             nodes = list(served_by(client, nodes))
             if not isinstance(target, NodeGroup):
-                return self._if_all_dead(nodes)
-        return _describe([each for each in nodes if self._is_dead(each)])
+                return all_dead(self.topology, nodes)
+        return _describe([each for each in nodes if _is_dead(each)])
 
     def _of_part(self, part: Any) -> str:
         """A sample does not say which part of an `and` is false, so this one must be for sure."""
@@ -90,19 +88,7 @@ class DeadNodes:
 
     @property
     def _has_any(self) -> bool:
-        """A simulation waits for free, and its seeds must keep their histories."""
-        is_possible = self.topology.world.real_time and not IS_CONCURRENT.get()
-        return is_possible and any(map(self._is_dead, self.topology.nodes()))
-
-    def _is_dead(self, node: ClusterNode) -> bool:
-        if node.state is not NodeState.CRASHED or node.killed or node.external or node.restarting:
-            return False
-        # The end of a fault may start the node again.
-        return not any(e.record.end is None and node in e.nodes for e in self.faults.all)
-
-    def _if_all_dead(self, nodes: Sequence[ClusterNode]) -> str:
-        started = [each for each in nodes if each.starts]
-        return _describe(started) if all(map(self._is_dead, started)) else ""
+        return _may_give_up(self.topology) and any(map(_is_dead, self.topology.nodes()))
 
     def _named(self, target: Any) -> list[ClusterNode]:
         """Return nothing for a target that depends on roles or on chance."""
@@ -124,6 +110,21 @@ class DeadNodes:
         return [
             each for each in nodes if each.host == host and port in each.placement.ports.values()
         ]
+
+
+def all_dead(topology: Topology, nodes: Sequence[ClusterNode]) -> str:
+    """Return why a wait for any of some nodes is in vain, or "" if it may still succeed."""
+    started = [each for each in nodes if each.starts]
+    return _describe(started) if _may_give_up(topology) and all(map(_is_dead, started)) else ""
+
+
+def _may_give_up(topology: Topology) -> bool:
+    """A simulation waits for free, and its seeds must keep their histories."""
+    return topology.world.real_time and not IS_CONCURRENT.get()
+
+
+def _is_dead(node: ClusterNode) -> bool:
+    return node.state is NodeState.CRASHED and not (node.killed or node.external or node.restarting)
 
 
 def _is_fixed(target: Any) -> bool:

@@ -17,6 +17,7 @@ from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
+from planc_runtime.engine.calls.dead_nodes import all_dead
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
@@ -320,6 +321,11 @@ class _Reader:
         spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
         return connect(spec, endpoints, clock=self.world.now, rng=rng)
 
+    @property
+    def _why_in_vain(self) -> str:
+        topology = self.client_factory.topology
+        return all_dead(topology, topology.clusters.get(self.cluster_tag.name, ()))
+
     async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         write, read = operation_of(self.client, "write"), keyed_read(self.client)
@@ -345,6 +351,8 @@ class _Reader:
                 node = reply.node
                 ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
                 error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
+                if error and (dead := self._why_in_vain):
+                    return _Probe(False, f"because {dead}: {ending}", node)
                 await asyncio.sleep(PAUSE)
         finally:
             await connection.close()
@@ -398,7 +406,8 @@ class _Reader:
             reply = self.absent_keys.interpreted(self.client, read.name, reply)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
-            if absent or operation.outcome is Outcome.OK or self.world.now() >= deadline:
+            is_over = self.world.now() >= deadline or self._why_in_vain
+            if absent or operation.outcome is Outcome.OK or is_over:
                 return operation
             await asyncio.sleep(PAUSE)
 

@@ -47,7 +47,7 @@ def build_checks(
 ) -> Checks:
     config, topology, context, recorder = run.config, run.topology, run.context, run.recorder
     oplog, phases, observer = run.oplog, run.phases, monitoring.observer
-    dead_nodes = DeadNodes(topology, context, run.faults, requests.default_cluster)
+    dead_nodes = DeadNodes(topology, context, requests.default_cluster)
     conditions = Conditions(
         topology,
         context,
