@@ -16,11 +16,10 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_invariants import InvariantCheck
-from planc_runtime.engine.calls.dead_nodes import DeadNodes
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import (
@@ -46,6 +45,9 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.result_kinds import ResultKind
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
 _SILENCE_GRACE = 2.0
 """Seconds to wait for a node that did not respond to a poll."""
@@ -73,7 +75,11 @@ class Conditions:
     observer: Observer
     fanout: Fanout
     controls: Controller
-    dead_nodes: DeadNodes
+    dead_nodes: Callable[[], DeadNodes]
+
+    def why_in_vain(self, condition: Any) -> str:
+        """Return the dead nodes because of which a false condition stays so, or ""."""
+        return self.dead_nodes().of_condition(condition) if self.topology.dead_nodes() else ""
 
     async def unless_in_vain(
         self, condition: Any, within: float, since: float
@@ -84,7 +90,7 @@ class Conditions:
         began, early_end = self.context.now(), asyncio.timeout(None)
 
         async def end_if_dead() -> None:
-            while not self.dead_nodes.of_condition(condition):
+            while not self.why_in_vain(condition):
                 await self.context.observed()
             # If the exit itself ends the scenario, the missed wait is no second violation.
             self.observer.check_exits()
@@ -107,7 +113,7 @@ class Conditions:
             last = await sample_condition(condition, self.context, self.observations, since)
         if last.holds:
             return self.context.now() - began, last, ""
-        return None, last, self.dead_nodes.of_condition(condition)
+        return None, last, self.why_in_vain(condition)
 
     async def becomes_true(
         self, condition: Any, within: float, since: float

@@ -6,7 +6,6 @@ Such a wait ends at once, with the result that it would have had at its bound.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
@@ -17,7 +16,6 @@ from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Both, Either
@@ -25,9 +23,6 @@ from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Expr, NamedValue, Probe, value_of
 from planc_runtime.plan.node_targets import NodeGroup, OneNode, nodes_in
 from planc_runtime.plan.scope import Missing
-
-IS_CONCURRENT: ContextVar[bool] = ContextVar("planc_concurrent", default=False)
-"""Whether other statements run beside this one. Any of them may start a node."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,27 +35,25 @@ class DeadNodes:
 
     def of_condition(self, condition: Any) -> str:
         """The answer applies to a condition that a later sample shows to be false."""
-        if not self._has_any:
-            return ""
         match condition:
             case _ if is_plain(condition):
-                return all_dead(self.topology, self._nodes_read_by(condition))
+                return self.topology.all_dead(self._nodes_read_by(condition))
             case Either(left=left, right=right):
                 return self.of_condition(left) and self.of_condition(right)
             case Both(left=left, right=right):
                 return self._of_part(left) or self._of_part(right)
             case Probe(what="ready", arguments=(target,)):
-                return _describe([each for each in self._named(target) if _is_dead(each)])
+                return self._any_dead(self._named(target))
             case CallCondition(step=step):
                 return self.of_call(step)
         return ""
 
     def of_call(self, step: Step) -> str:
         """A call on a cluster needs any of its nodes, and a call on several nodes needs each."""
-        if not self._has_any:
+        if not self.topology.dead_nodes():
             return ""
         if step.kind == "http":
-            return all_dead(self.topology, self._hosts_of(step.arguments[1]))
+            return self.topology.all_dead(self._hosts_of(step.arguments[1]))
         target = step.options.get("on")
         nodes = self._named(target)
         if step.kind == "call":
@@ -68,11 +61,14 @@ class DeadNodes:
             if client.over in ("python", "exec") or client.program is not None:
                 return ""  # A program may use other nodes than the one that it is given.
             if target is None:
-                return all_dead(self.topology, self.default_cluster.nodes_for(client))
+                return self.topology.all_dead(self.default_cluster.nodes_for(client))
             nodes = list(served_by(client, nodes))
             if not isinstance(target, NodeGroup):
-                return all_dead(self.topology, nodes)
-        return _describe([each for each in nodes if _is_dead(each)])
+                return self.topology.all_dead(nodes)
+        return self._any_dead(nodes)
+
+    def _any_dead(self, nodes: Sequence[ClusterNode]) -> str:
+        return self.topology.all_dead([e for e in self.topology.dead_nodes() if e in nodes])
 
     def _of_part(self, part: Any) -> str:
         """A sample does not say which part of an `and` is false, so this one must be for sure."""
@@ -85,10 +81,6 @@ class DeadNodes:
             return self._named(expression)
         parts = expression.parts() if isinstance(expression, Expr) else ()
         return [node for each in parts for node in self._nodes_read_by(each)]
-
-    @property
-    def _has_any(self) -> bool:
-        return _may_give_up(self.topology) and any(map(_is_dead, self.topology.nodes()))
 
     def _named(self, target: Any) -> list[ClusterNode]:
         """Return nothing for a target that depends on roles or on chance."""
@@ -112,30 +104,7 @@ class DeadNodes:
         ]
 
 
-def all_dead(topology: Topology, nodes: Sequence[ClusterNode]) -> str:
-    """Return why a wait for any of some nodes is in vain, or "" if it may still succeed."""
-    started = [each for each in nodes if each.starts]
-    return _describe(started) if _may_give_up(topology) and all(map(_is_dead, started)) else ""
-
-
-def _may_give_up(topology: Topology) -> bool:
-    """A simulation waits for free, and its seeds must keep their histories."""
-    return topology.world.real_time and not IS_CONCURRENT.get()
-
-
-def _is_dead(node: ClusterNode) -> bool:
-    return node.state is NodeState.CRASHED and not (node.killed or node.external or node.restarting)
-
-
 def _is_fixed(target: Any) -> bool:
     if isinstance(target, NodeGroup):
         return all(map(_is_fixed, target.parts()))
     return isinstance(target, Cluster | OneNode | NamedValue)
-
-
-def _describe(nodes: Sequence[ClusterNode]) -> str:
-    names = list(dict.fromkeys(each.display_name for each in nodes))
-    if not names:
-        return ""
-    exited = f"{', '.join(names)} {'have' if names[1:] else 'has'} exited"
-    return f"{exited}, and nothing restarts {'them' if names[1:] else 'it'}"

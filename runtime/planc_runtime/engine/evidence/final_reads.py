@@ -17,7 +17,6 @@ from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.engine.calls.dead_nodes import all_dead
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
@@ -324,7 +323,7 @@ class _Reader:
     @property
     def _why_in_vain(self) -> str:
         topology = self.client_factory.topology
-        return all_dead(topology, topology.clusters.get(self.cluster_tag.name, ()))
+        return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
 
     async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""

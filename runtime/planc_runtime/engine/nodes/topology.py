@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.node import NodeState
 from planc_runtime.interfaces.targets import SharesData
 from planc_vocabulary.cluster_tag import ClusterTag
 
@@ -21,6 +23,9 @@ OBSERVER = "planc"
 """The host that probes come from. Link faults never affect it."""
 TESTER = "tester"
 """The host that steps come from. Link faults affect it like any other client."""
+
+IS_CONCURRENT: ContextVar[bool] = ContextVar("planc_concurrent", default=False)
+"""Whether other statements run beside this one. Any of them may start a node."""
 
 
 @dataclass(slots=True)
@@ -59,6 +64,26 @@ class Topology:
 
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())
+
+    def dead_nodes(self) -> list[ClusterNode]:
+        """Return the nodes that have exited by themselves, and that nothing starts during a wait.
+
+        A simulation has none, because it waits for free and its seeds must keep their histories.
+        """
+        if not self.world.real_time or IS_CONCURRENT.get():
+            return []
+        crashed = (each for each in self.nodes() if each.state is NodeState.CRASHED)
+        return [each for each in crashed if not (each.killed or each.external or each.restarting)]
+
+    def all_dead(self, nodes: Sequence[ClusterNode]) -> str:
+        """Return why a wait for any of some nodes is in vain, or "" if it may still succeed."""
+        dead, started = self.dead_nodes(), list(dict.fromkeys(e for e in nodes if e.starts))
+        if not started or any(each not in dead for each in started):
+            return ""
+        names = ", ".join(each.display_name for each in started)
+        if started[1:]:
+            return f"{names} have exited, and nothing restarts them"
+        return f"{names} has exited, and nothing restarts it"
 
     def tag_of(self, cluster: str) -> ClusterTag:
         nodes = self.nodes_of(cluster)

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import TYPE_CHECKING
 
-from planc_runtime.engine.calls.dead_nodes import all_dead
 from planc_runtime.engine.overload.patience import recovery_bound
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
 from planc_runtime.engine.recovery.healing import Healing, has_exited
@@ -90,7 +89,7 @@ class CommandRecovery:
         last = suite.executions[-1]
         if missed:
             after = f"{self.retries.now() - healed:.0f} s after the last fault"
-            after += f", when {dead}" if (dead := all_dead(healings.topology, nodes)) else ""
+            after += f", when {dead}" if (dead := healings.topology.all_dead(nodes)) else ""
             verdict = suite.failure(last, f"{after}, ", missed)
             verdict = await self._controlled(suite, verdict) if suite.is_hunted else verdict
         else:
@@ -126,7 +125,7 @@ class CommandRecovery:
             attempts = _ATTEMPTS_IF_HUNG if is_hung else _ATTEMPTS
             bound = recovery_bound(len(topology.nodes()))
             schedule = Schedule(bound, _FIRST_PAUSE, _LONGEST_PAUSE, attempts)
-            is_in_vain = all_dead(topology, topology.nodes_of(suite.cluster))
+            is_in_vain = topology.all_dead(topology.nodes_of(suite.cluster))
             await self.retries.lasting(attempt, Schedule(0.0) if is_in_vain else schedule, healed)
         done = since_heal()
         passes = list(takewhile(lambda each: not suite.missed_in(each), reversed(done)))

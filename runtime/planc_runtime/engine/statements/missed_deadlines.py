@@ -56,7 +56,7 @@ class MissedDeadlines:
         if options.stop_at == ANY_CHECK:
             expectation.data = {**expectation.data, UNWATCHED: True}
             return
-        if self.conditions.dead_nodes.of_condition(condition):
+        if self.conditions.why_in_vain(condition):
             return
         extra = min(
             max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),

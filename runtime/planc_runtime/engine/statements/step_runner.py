@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.calls.dead_nodes import IS_CONCURRENT
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.nodes.template_rendering import number, render_template
+from planc_runtime.engine.nodes.topology import IS_CONCURRENT
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder

@@ -8,7 +8,6 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.calls.dead_nodes import DeadNodes
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -26,6 +25,7 @@ from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.calls.dead_nodes import DeadNodes
     from planc_runtime.engine.verdicts.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.verdicts.leak_checks import LeakChecks
 
@@ -47,7 +47,7 @@ def build_checks(
 ) -> Checks:
     config, topology, context, recorder = run.config, run.topology, run.context, run.recorder
     oplog, phases, observer = run.oplog, run.phases, monitoring.observer
-    dead_nodes = DeadNodes(topology, context, requests.default_cluster)
+    dead_nodes = partial(_dead_nodes, run, requests)
     conditions = Conditions(
         topology,
         context,
@@ -113,7 +113,7 @@ def _history_checks(run: RunState, monitoring: Monitoring, evidence: Evidence) -
 
 
 def _cross_service_checks(
-    run: RunState, evidence: Evidence, dead_nodes: DeadNodes
+    run: RunState, evidence: Evidence, dead_nodes: Callable[[], DeadNodes]
 ) -> CrossServiceChecks:
     # Imported late, because few scenarios need them.
     from planc_runtime.engine.calls.read_pace import ReadPace
@@ -131,10 +131,17 @@ def _cross_service_checks(
         run.simulator,
         ReadPace(run.context.now, is_on=run.simulator is None),
         CrossServiceNotes(run.recorder.summary),
-        dead_nodes,
+        dead_nodes(),
         # A simulation waits for free, and its seeds must keep their histories.
         is_hurried=run.config.is_hurried and run.simulator is None,
     )
+
+
+def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
+    # Imported late, because few scenarios need it.
+    from planc_runtime.engine.calls.dead_nodes import DeadNodes
+
+    return DeadNodes(run.topology, run.context, requests.default_cluster)
 
 
 def _leak_checks(run: RunState, observer: Observer, controls: Controller) -> LeakChecks:
