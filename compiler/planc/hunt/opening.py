@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc.hunt.fault_schedule import Schedule, ScheduledFault, expected_end, round_up_to_seconds
+from planc.hunt.fault_schedule import Schedule, ScheduledFault, expected_end
 from planc.hunt.shared_clusters import is_repeatable
 from planc.hunt.syntax_node_helpers import GENERATED, call, duration, group, name
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -31,8 +31,7 @@ _REPLICA_TAIL = 3000
 _WITH_DESCRIPTORS = ("local", "docker")
 """The backends on which planc can count the open files of any node."""
 _FOR_GOOD = name("good")
-_MORE_CHANCES = 4
-_SHORT_STALL, _LONGEST_STALL = 2000, 31_000
+_LONGEST_STALL = 31_000
 _MAX_NODES, _MAX_CHILDREN = 3, 8
 """The number of nodes of one cluster, and of children of one node, that go down in turn."""
 
@@ -76,49 +75,6 @@ def episode_statements(episode: Episode, load: Iterable[str]) -> tuple[str, ...]
     if episode.repeats > 1:
         return (_block(f"repeat {episode.repeats} times", *statements),)
     return statements
-
-
-def suspects(failed: Trial) -> Iterator[Trial]:
-    """Yield the parts of a cluster's episodes that may explain a failure in the last one."""
-    if not failed.schedule:
-        # The control of another finding has failed, and it has no faults.
-        yield failed
-        return
-    alone = _with_time_to_stop(replace(failed, earlier=()))
-    if (
-        alone.episode
-        and alone.episode.incident.faults[0].outlasts_timeout
-        and is_repeatable(alone.base)
-    ):
-        # A shorter stall makes a quicker test, which fewer other bugs can fail.
-        brief = tuple(replace(each, duration=_SHORT_STALL) for each in alone.schedule)
-        yield replace(alone, schedule=brief, load_duration=expected_end(brief) + _TAIL)
-    yield alone
-    if (
-        (episode := alone.episode)
-        and episode.repeats == 1
-        and is_repeatable(alone.base)
-        and not episode.incident.faults[0].outlasts_load
-    ):
-        # A race needs several chances, and a pool may lose one connection each time.
-        yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
-    if failed.earlier[1:]:
-        yield replace(failed, earlier=failed.earlier[-1:])
-    if failed != alone:
-        yield failed
-
-
-def _with_time_to_stop(trial: Trial) -> Trial:
-    """A regression test is inconclusive if its load ends while a node is still stopping."""
-    episode, fault = trial.episode, trial.schedule[0].statements[0]
-    if not (episode and trial.load_duration and isinstance(fault, n.Fault)):
-        return trial
-    if episode.incident.is_idle or fault.kind not in ("restart", "crash_child"):
-        return trial
-    victim = next(each for each in trial.base.fault_models if each.cluster == episode.victim)
-    is_quick = victim.is_stock or fault.kind == "crash_child"
-    extra = _TAIL if is_quick else round(victim.stop_seconds * 1000)
-    return replace(trial, load_duration=round_up_to_seconds(trial.load_duration + extra))
 
 
 def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:

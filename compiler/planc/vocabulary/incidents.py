@@ -5,9 +5,8 @@ A hunt opens with these incidents, and the library `planc/incidents` is generate
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import Enum, auto
-from itertools import cycle
 
 
 class Victim(Enum):
@@ -65,10 +64,6 @@ class Incident:
     starts_callers_alone: bool = False
     """Whether the victim's callers start while it is away. Those that exit are started again."""
 
-    @property
-    def blows(self) -> tuple[IncidentFault, ...]:
-        return self.faults
-
 
 def duration_text(milliseconds: int) -> str:
     return f"{milliseconds}ms" if milliseconds % 1000 else f"{milliseconds // 1000}s"
@@ -77,9 +72,10 @@ def duration_text(milliseconds: int) -> str:
 _STALLED, _DOWN = ("pause", "isolate"), ("restart", "crash")
 _AWAY = (*_DOWN, "partition")
 _DEPENDENCY = Victim.DEPENDENCY
-_DELAY = 80
-_GAPS = (250, 250, 400)
-"""Milliseconds between two stalls. With the delay, they end in the second or third round trip."""
+_BACKLOG, _DELAY = 1200, 100
+"""The length of the stall that piles up work, and the delay of the links while it is worked off."""
+_SECOND_TRIP, _THIRD_TRIP = 330, 530
+"""The times after that stall at which the work is in its second and its third round trip."""
 
 _RESTARTS = tuple(IncidentFault(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
 """Some clients reconnect only once. The gaps give them time for a usual back-off."""
@@ -154,24 +150,23 @@ NAME_MOVES = Incident(
 """The node that had the name stops, as when a host is replaced."""
 
 
-def _stalls(*lengths: int) -> tuple[IncidentFault, ...]:
-    """Return stalls of one replica, of which each but the first is likely to meet work in progress.
+def _at_work(
+    kinds: tuple[str, ...], length: int, after: int = _SECOND_TRIP
+) -> tuple[IncidentFault, ...]:
+    """Return a fault of one replica, and those before it that make it meet work in progress.
 
-    A stall lets requests and jobs pile up. The next begins while the replica works them off, and
-    slow links make each hold its lock or its job for some round trips. The stall thus comes between
-    the read and the write that a lease is meant to protect, however short that work usually is.
+    A stall piles up requests and jobs, which the replica then begins all at once. Slow links make
+    each hold its lock or its job for some round trips. The fault thus comes between the read and
+    the write that a lease is meant to protect, however short that work usually is.
+
+    Clients leave a replica that times out, so another attempt needs a new load.
     """
-    stalls, at = [], 0
-    for length, gap in zip(lengths, cycle(_GAPS)):
-        stalls.append(IncidentFault(_STALLED, length, at))
-        at += length + gap
-    return IncidentFault(("slow",), at, delay=_DELAY, is_optional=True), *stalls
-
-
-def _crash_at_work(absence: int) -> tuple[IncidentFault, ...]:
-    """Return a crash of one replica in the middle of the work that a stall has piled up."""
-    slow, stall = (replace(each, is_optional=True) for each in _stalls(1000))
-    return slow, stall, IncidentFault(("crash",), absence, at=slow.length)
+    at = _BACKLOG + after
+    return (
+        IncidentFault(("slow",), at + length, delay=_DELAY, is_optional=True),
+        IncidentFault(_STALLED, _BACKLOG, is_optional=True),
+        IncidentFault(kinds, length, at),
+    )
 
 
 OPENING = (
@@ -180,7 +175,9 @@ OPENING = (
     RESET,
     STALL,
     LONG_OUTAGE,
-    Incident("has a replica that often stalls", Victim.REPLICA, _stalls(700, 2000, 2000, 4000)),
+    Incident(
+        "has a replica that stalls for 3 s", Victim.REPLICA, _at_work(_STALLED, 3000), repeats=2
+    ),
     CRASH,
     LOST_REPLIES,
     Incident(
@@ -189,16 +186,25 @@ OPENING = (
     # The former leader keeps its connections, so its callers must notice its new role.
     Incident("replaces a stalled leader", Victim.REPLICATED, (IncidentFault(_STALLED, 8000),)),
     CALLERS_CRASH,
+    Incident(
+        "has a replica that stalls for 6 s",
+        Victim.REPLICA,
+        _at_work(_STALLED, 6000, _THIRD_TRIP),
+        tests_takeover=True,
+    ),
     # Any one of the replicas may hold a leader's lease.
     Incident(
         "has a replica that stalls for 12 s",
         Victim.REPLICA,
-        _stalls(1500, 12_000),
+        _at_work(_STALLED, 12_000),
         hits_each_node=True,
         tests_takeover=True,
     ),
     Incident(
-        "loses a replica for 12 s", Victim.REPLICA, _crash_at_work(12_000), tests_takeover=True
+        "loses a replica for 12 s",
+        Victim.REPLICA,
+        _at_work(("crash",), 12_000),
+        tests_takeover=True,
     ),
     SLOW,
     Incident("has callers that hang up", Victim.CALLED, (IncidentFault(("hang_up",), 2500),)),
@@ -232,7 +238,7 @@ LONG_INCIDENTS = (
     Incident(
         "has a replica that stalls for 35 s",
         Victim.REPLICA,
-        _stalls(1500, 7000, 12_000, 35_000),
+        _at_work(_STALLED, 35_000),
         hits_each_node=True,
     ),
     *(
@@ -250,6 +256,12 @@ LONG_INCIDENTS = (
         (IncidentFault(_AWAY, 35_000, at=500),),
         is_idle=True,
     ),
-    Incident("loses a replica for 35 s", Victim.REPLICA, _crash_at_work(35_000)),
+    Incident(
+        "has a replica that often stalls",
+        Victim.REPLICA,
+        _at_work(_STALLED, 18_000, _THIRD_TRIP),
+        repeats=2,
+    ),
+    Incident("loses a replica for 35 s", Victim.REPLICA, _at_work(("crash",), 35_000)),
 )
 """These take too long for the opening, or change the cluster. Each gets a new one after it."""
