@@ -134,7 +134,7 @@ def test_an_incomplete_opening_prevents_status_0_and_says_what_it_needs():
     stats.outcomes.clear()
     stats.outcomes["passed"] = 1
     assert exit_status(stats) == 3
-    assert "it needs about 65 s for 4 more incidents" in summary
+    assert re.search(r"it needs about \d+ s for 6 more incidents", summary)
 
 
 @pytest.mark.parametrize("runs_out", [False, True])

@@ -195,6 +195,9 @@ class _EpisodeBuilder:
         match self.incident.victim:
             case Victim.REPLICATED:
                 return call("leader", cluster)
+            case Victim.REPLICA if fault.hits_rivals:
+                rivals = [name(each) for each in model.nodes if each != node]
+                return group(*rivals) if rivals else None
             case Victim.REPLICA:
                 return name(node)
             case Victim.DEPENDENCY | Victim.CALLED:

@@ -35,6 +35,8 @@ class IncidentFault:
     delay: int = 0
     hits_callers: bool = False
     """Whether it hits all replicas of the services that depend on the victim instead."""
+    hits_rivals: bool = False
+    """Whether it hits the other replicas of the victim instead."""
     outlasts_load: bool = False
     outlasts_timeout: bool = False
     """Whether it is extended beyond the timeout of the workloads."""
@@ -74,8 +76,8 @@ _AWAY = (*_DOWN, "partition")
 _DEPENDENCY = Victim.DEPENDENCY
 _BACKLOG, _DELAY = 1200, 100
 """The length of the stall that piles up work, and the delay of the links while it is worked off."""
-_SECOND_TRIP, _THIRD_TRIP = 330, 530
-"""The times after that stall at which the work is in its second and its third round trip."""
+_INTO_TRIP = 130
+"""The time within a round trip at which a fault comes. It allows for a late end of that stall."""
 
 _RESTARTS = tuple(IncidentFault(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
 """Some clients reconnect only once. The gaps give them time for a usual back-off."""
@@ -150,22 +152,33 @@ NAME_MOVES = Incident(
 """The node that had the name stops, as when a host is replaced."""
 
 
-def _at_work(
-    kinds: tuple[str, ...], length: int, after: int = _SECOND_TRIP
-) -> tuple[IncidentFault, ...]:
+def _at_work(kinds: tuple[str, ...], length: int, trip: int = 2) -> tuple[IncidentFault, ...]:
     """Return a fault of one replica, and those before it that make it meet work in progress.
 
-    A stall piles up requests and jobs, which the replica then begins all at once. Slow links make
-    each hold its lock or its job for some round trips. The fault thus comes between the read and
-    the write that a lease is meant to protect, however short that work usually is.
+    A stall of all replicas piles up requests and jobs, and this one gets a head start on them. Slow
+    links make it hold each lock or job for some round trips, however short that work usually is.
+    They outlast the fault, so that the rest of the work also races with the lease's next holder.
 
-    Clients leave a replica that times out, so another attempt needs a new load.
+    The fault comes in the given round trip of that work. Which of them follows the read depends on
+    the service. Clients leave a replica that times out, so each attempt needs a new load.
     """
-    at = _BACKLOG + after
+    at = _BACKLOG + (trip - 1) * 2 * _DELAY + _INTO_TRIP
     return (
-        IncidentFault(("slow",), at + length, delay=_DELAY, is_optional=True),
+        IncidentFault(("slow",), at + length + _BACKLOG, delay=_DELAY, is_optional=True),
         IncidentFault(_STALLED, _BACKLOG, is_optional=True),
+        IncidentFault(_STALLED, at, hits_rivals=True, is_optional=True),
         IncidentFault(kinds, length, at),
+    )
+
+
+def _replica_stall(seconds: int, trip: int, *, hits_each_node: bool = False) -> Incident:
+    """Only the shortest is worth the opening's time if there is no other replica."""
+    return Incident(
+        f"has a replica that stalls for {seconds} s",
+        Victim.REPLICA,
+        _at_work(_STALLED, seconds * 1000, trip),
+        hits_each_node=hits_each_node,
+        tests_takeover=seconds > 3,
     )
 
 
@@ -175,9 +188,7 @@ OPENING = (
     RESET,
     STALL,
     LONG_OUTAGE,
-    Incident(
-        "has a replica that stalls for 3 s", Victim.REPLICA, _at_work(_STALLED, 3000), repeats=2
-    ),
+    _replica_stall(3, trip=2),
     CRASH,
     LOST_REPLIES,
     Incident(
@@ -186,20 +197,10 @@ OPENING = (
     # The former leader keeps its connections, so its callers must notice its new role.
     Incident("replaces a stalled leader", Victim.REPLICATED, (IncidentFault(_STALLED, 8000),)),
     CALLERS_CRASH,
-    Incident(
-        "has a replica that stalls for 6 s",
-        Victim.REPLICA,
-        _at_work(_STALLED, 6000, _THIRD_TRIP),
-        tests_takeover=True,
-    ),
+    _replica_stall(4, trip=3),
+    _replica_stall(6, trip=4),
     # Any one of the replicas may hold a leader's lease.
-    Incident(
-        "has a replica that stalls for 12 s",
-        Victim.REPLICA,
-        _at_work(_STALLED, 12_000),
-        hits_each_node=True,
-        tests_takeover=True,
-    ),
+    _replica_stall(12, trip=2, hits_each_node=True),
     Incident(
         "loses a replica for 12 s",
         Victim.REPLICA,
@@ -235,12 +236,8 @@ LONG_INCIDENTS = (
         ),
     ),
     Incident("restarts often while idle", _DEPENDENCY, _RESTARTS, is_idle=True),
-    Incident(
-        "has a replica that stalls for 35 s",
-        Victim.REPLICA,
-        _at_work(_STALLED, 35_000),
-        hits_each_node=True,
-    ),
+    _replica_stall(35, trip=2, hits_each_node=True),
+    _replica_stall(18, trip=3),
     *(
         Incident(name, victim, (fault,), repeats=_LEAK_ROUNDS, watches_leaks=True)
         for name, victim, fault in (
@@ -256,12 +253,7 @@ LONG_INCIDENTS = (
         (IncidentFault(_AWAY, 35_000, at=500),),
         is_idle=True,
     ),
-    Incident(
-        "has a replica that often stalls",
-        Victim.REPLICA,
-        _at_work(_STALLED, 18_000, _THIRD_TRIP),
-        repeats=2,
-    ),
+    _replica_stall(24, trip=4),
     Incident("loses a replica for 35 s", Victim.REPLICA, _at_work(("crash",), 35_000)),
 )
 """These take too long for the opening, or change the cluster. Each gets a new one after it."""
