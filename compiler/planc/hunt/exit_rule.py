@@ -47,7 +47,7 @@ def gaps(stats: HuntStats) -> Iterator[Gap]:
         yield Gap.UNEXPLAINED_FAILURE
     if stats.undecided_runs or any(each.is_undecided for each in stats.opening.cells):
         yield Gap.UNDECIDED_RUN
-    if any(each.count(TrialOutcome.INCONCLUSIVE) for each in stats.points):
+    if any(each.undecided_trials for each in stats.points):
         yield Gap.UNDECIDED_POINT
     if not _has_judged(stats):
         yield Gap.NOTHING_JUDGED

@@ -19,8 +19,14 @@ from planc_vocabulary.io_steps import Moment, Verb
 
 _VERSION = 1
 _MAX_MARGIN = 0.5
+_MISSES_IN_LOOP = 3
+"""A step may be missing once, because the cluster was still recovering from the trial before."""
+_MISSES_IN_LOAD = 2
+"""A load that has not reached its step runs once more, for twice as long."""
 DOWNTIME = 0.05
 """The seconds for which the fault of a trial lasts."""
+TRIALS_PER_CLUSTER = 60
+"""The checks read the whole history, so each trial makes the next one slower."""
 WINDOW = 1.2
 """Seconds for which the idle cluster is watched, and an operation after its last step. Many pollers
 and flushers run once a second."""
@@ -62,9 +68,11 @@ class Point(Record):
     seconds: float = 0.0
     """Its time since its phase began."""
     frequency: int = 1
-    """The number of steps with its name in its phase."""
+    """How often its phase has passed it."""
     ends_series: bool = False
     """Whether the node's next step is one that every operation makes, or there is none."""
+    neighbours: str = ""
+    """What tells it from other points with its name in any run. `occurrence` varies with a load."""
 
     @property
     def action(self) -> str:
@@ -79,22 +87,48 @@ class Point(Record):
 class TrialOutcome(StrEnum):
     NOT_TRIED = "not tried"
     SKIPPED = "skipped"
+    ACCEPTED = "accepted"
+    """It has not run, because any failure would be an advisory that the team has accepted."""
     NOT_REACHED = "not reached"
     PASSED = "passed"
     INCONCLUSIVE = "inconclusive"
     FAILED = "failed"
 
 
-class Rank(NamedTuple):
-    """The place of a trial in the order of its subject, lowest first."""
+class Undecided(StrEnum):
+    """Why a trial is inconclusive."""
 
-    is_stock: bool = False
+    BUSY_HOST = "busy host"
+    UNCLAIMED_FAULT = "unclaimed fault"
+    """No plan claims to tolerate its fault, so not even a failure would have broken a promise."""
+    UNDECIDED_CHECK = "undecided check"
+    UNPROVEN_FAULT = "indeterminate"
+    NOT_REPEATED = "not repeated"
+    """It failed once with shortened waits, which is no proof of a violation."""
+    ERROR = "error"
+
+
+class Rank(NamedTuple):
+    """The place of a trial in the order of a hunt, lowest first."""
+
     is_postponed: bool = False
-    """Whether the same fault has failed elsewhere. It is likely to fail for the same reason."""
+    """Whether it is unlikely to show anything new, as when its fault has failed at other points."""
+    last_hunt: int = 0
+    """The number of the last hunt of the corpus that has run it without a failure, or 0."""
+    is_stock: bool = False
+    turn: int = 0
+    """The number of faults that its point gets before it."""
     is_store: bool = False
-    tier: int = 0
-    kind: int = 0
+    is_repetition: bool = False
+    """Whether earlier points have its name, as the lines of a log do, or it may not recur."""
     frequency: int = 0
+    is_safe: bool = False
+    """False next to a step that destroys data."""
+
+    @property
+    def sweep(self) -> tuple[bool, int, bool, bool]:
+        """The part that all trials of one pass over the points share."""
+        return self.is_postponed, self.last_hunt, self.is_stock, self.turn > 0
 
 
 class PointTrial(Record):
@@ -115,13 +149,34 @@ class PointTrial(Record):
     """The fault that follows a disk error, so that the node has only its disk to go by."""
     goes_on: bool = False
     """Whether another operation precedes that restart."""
+    is_claimed: bool = True
+    """Whether a plan claims to tolerate its fault, and the restart after it."""
     outcome: TrialOutcome = TrialOutcome.NOT_TRIED
     reason: str = ""
+    undecided: Undecided | None = None
     evidence: list[str] = Field(default_factory=list)
     """What a failure has shown, such as the end of the log of a node that exited."""
-    attempts: int = 0
-    is_patient: bool = False
+    is_excused: bool = False
+    """Whether its failure is an advisory."""
+    has_passed_earlier: bool = False
+    """Whether an earlier hunt of the corpus has passed it."""
+    is_urgent: bool = False
+    """Whether it has moved to the front, because an unclaimed fault has failed at its point."""
+    misses: int = 0
+    """How often its step did not come."""
+    met_busy_host: bool = False
+    needs_new_cluster: bool = False
+    """Whether it must be the first of its cluster, because it was undecided after other trials."""
+    has_full_waits: bool = False
     """Whether its checks take their whole bounds, instead of ending as soon as they hold."""
+
+    def record_undecided(self, why: Undecided, reason: str) -> None:
+        """Make the trial inconclusive. After a busy host, it first gets one more run."""
+        if why is Undecided.BUSY_HOST and not self.met_busy_host:
+            self.outcome, self.met_busy_host = TrialOutcome.NOT_TRIED, True
+            return
+        self.outcome, self.reason = TrialOutcome.INCONCLUSIVE, reason
+        self.undecided = why if self.is_claimed else Undecided.UNCLAIMED_FAULT
 
 
 class Assignment(Record):
@@ -131,7 +186,7 @@ class Assignment(Record):
     """The line of the `repeat`, each iteration of which is one trace or one trial."""
     workload: str
     """The workload that sends the one operation."""
-    sequel: str
+    follow_up: str
     """The workload that follows a disk error. It is this one, or the one before it."""
     load: list[str] = Field(default_factory=list)
     """The workloads of the plan's own load, which precedes the loop."""
@@ -143,12 +198,22 @@ class Assignment(Record):
     """Whether to trace the phases before the loop instead. Their trials need a cluster each too."""
     faults: dict[str, list[str]]
     """The kinds of faults that each node may get."""
+    unclaimed: dict[str, list[str]] = Field(default_factory=dict)
+    """Those of them that no plan claims to tolerate."""
+    accepted: dict[str, list[str]] = Field(default_factory=dict)
+    """Those of these whose failures the team has accepted."""
     stock: list[str] = Field(default_factory=list)
     """The nodes whose own bugs the project cannot fix."""
     restarts: bool = True
     """False if the checks do not even survive a restart between operations."""
+    only_traces: bool = False
+    """Whether a run that traces ends there. Otherwise its cluster gets the first trials."""
     seconds: float
     """The wall-clock time after which no trial starts."""
+
+    @property
+    def is_start(self) -> bool:
+        return self.is_first_start or bool(self.recovering)
 
 
 class Exploration(Record):
@@ -164,17 +229,21 @@ class Exploration(Record):
     """The checks that are inconclusive even without a fault, each with the reason."""
     is_all_working: bool = True
     """Whether each operation and each query of the checks works without a fault."""
-    aftermath: float = 0.0
+    last_step_delay: float = 0.0
     """The seconds from the response, or from a recovered node's readiness, to the last step."""
     settling: float = 0.0
     """The same for the operation, even if it only precedes a recovery."""
+    queue: list[int] = Field(default_factory=list)
+    """The trials that a run is to try, in order. Other runs may have the others meanwhile."""
     batch: list[int] = Field(default_factory=list)
     """The trials whose faults have hit the cluster of the last run, in order."""
     rounds: int = 0
     """The iterations that the last run began, with or without a fault."""
-    was_hasty: bool = False
+    has_shortened_wait: bool = False
     """Whether the last of them cut a wait short or ended on a suspicion. A failure is then no proof
     of a violation."""
+    has_open_checks: bool = False
+    """Whether a check has ended as soon as it held, although a late duplicate could fail it."""
     is_verified: bool = False
     """Whether all checks held with their whole bounds after the last trial of `batch`."""
 
@@ -184,9 +253,32 @@ class Exploration(Record):
         untried = (each for each in self.trials if each.outcome is TrialOutcome.NOT_TRIED)
         return sorted(untried, key=lambda each: each.rank)
 
-    @property
-    def untried_in_loop(self) -> list[PointTrial]:
-        return [each for each in self.untried if not each.is_alone]
+    def index_of(self, trial: PointTrial) -> int:
+        return next(index for index, each in enumerate(self.trials) if each is trial)
+
+    def record_miss(self, missed: PointTrial) -> None:
+        """Count a trial whose step did not come, and give it up if that has happened too often.
+
+        If the step has never come, all trials at its point are given up together.
+        """
+        missed.misses += 1
+        point = self.points[missed.point]
+        siblings = [each for each in self.trials if each.point == missed.point]
+        has_come = any(e.outcome in (TrialOutcome.PASSED, TrialOutcome.FAILED) for e in siblings)
+        # A compaction has fallen into one trace. The trials of the whole load can reach it.
+        was_chance = point.is_rare and not point.verb.is_message and not has_come
+        if point.phase:
+            enough = _MISSES_IN_LOAD
+        else:
+            enough = 1 if missed.is_alone or was_chance else _MISSES_IN_LOOP
+        concerned = [missed] if has_come else siblings
+        # Only a trial's own second run has a longer load.
+        misses = missed.misses if point.phase else sum(each.misses for each in concerned)
+        if misses < enough:
+            return
+        for each in concerned:
+            if each.outcome is TrialOutcome.NOT_TRIED:
+                each.outcome = TrialOutcome.NOT_REACHED
 
     @property
     def settled_after(self) -> float:

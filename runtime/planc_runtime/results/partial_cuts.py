@@ -33,11 +33,12 @@ def add_partial_cuts(
     if len({each.path for each in changes}) > 1 or any(each.sectors > 2 for each in changes):
         number = (seed + passed.point) % _RANDOM_STATES
         states.append((str(ChosenOutcome(DiskOutcome.RANDOM, number)), ""))
-    place = passed.model_dump(include={"point", "kind", "moment", "target", "is_alone"})
+    inherited = {"point", "kind", "moment", "target", "is_alone", "is_claimed"}
+    place = passed.model_dump(include=inherited)
     here = (passed.point, passed.moment, passed.kind)
     planned = {(e.partial, e.files) for e in known.trials if (e.point, e.moment, e.kind) == here}
     for partial, pattern in (each for each in states if each not in planned):
-        rank = passed.rank._replace(tier=passed.rank.tier + (partial not in _LIKELIEST))
+        rank = passed.rank._replace(turn=passed.rank.turn + 1 + (partial not in _LIKELIEST))
         known.trials.append(PointTrial(**place, partial=partial, files=pattern, rank=rank))
 
 

@@ -17,7 +17,7 @@ def sends(label: str, time: float, **fields: int) -> IoStep:
 
 def planned(points: list[Point], faults: dict, **options: object) -> list[PointTrial]:
     assignment = Assignment(
-        loop_line=1, workload="", sequel="", faults=faults, seconds=1, **options
+        loop_line=1, workload="", follow_up="", faults=faults, seconds=1, **options
     )
     return plan_trials(points, assignment)
 
@@ -34,7 +34,7 @@ def test_a_step_of_the_idle_cluster_is_a_point_only_if_the_operation_causes_it()
     unusual = [sends("PING", 0.05), *usual[:-1], sends("VACUUM", 3.0)]
     traces = [Trace(steps, 0.0, 1.0) for steps in (unusual, usual, usual)]
 
-    points, background, aftermath = select_points(traces, idle, str)
+    points, background, delay = select_points(traces, idle, str)
 
     assert [(e.label, e.occurrence, e.is_marked, e.is_rare) for e in points] == [
         ("INSERT", 1, False, False),
@@ -42,7 +42,7 @@ def test_a_step_of_the_idle_cluster_is_a_point_only_if_the_operation_causes_it()
         ("POLL", 1, True, False),
         ("VACUUM", 1, False, True),
     ]
-    assert ([each.label for each in background], aftermath) == (["PING"], 2.0)
+    assert ([each.label for each in background], delay) == (["PING"], 2.0)
 
 
 def test_each_step_gets_the_faults_that_its_node_may_get() -> None:
@@ -56,10 +56,10 @@ def test_each_step_gets_the_faults_that_its_node_may_get() -> None:
         ("crash", "api", "before", 0),
         ("crash", "api", "before", 2),
         ("crash", "api", "after", 2),
-        ("cut", "db", "before", 0),
-        ("cut", "api", "before", 2),
         ("crash", "db", "before", 1),
         ("crash", "db", "after", 1),
+        ("cut", "db", "before", 0),
+        ("cut", "api", "before", 2),
     ]
 
 
@@ -86,8 +86,8 @@ def test_the_lines_of_a_log_neither_use_up_nor_delay_the_trials_of_a_recovery() 
 
     trials = planned(points, {"db": POINT_KINDS}, recovering="db")
 
-    crashes = [each.point for each in trials if each.kind == "crash"]
-    assert (crashes[:3], 21 in crashes, 22 in crashes) == ([0, 1, 20], True, False)
+    crashes = [each.point for each in trials if (each.kind, each.moment) == ("crash", "before")]
+    assert (crashes[:3], 21 in crashes, 22 in crashes) == ([20, 0, 1], True, False)
     errors = {each.partial for each in trials if (each.point, each.kind) == (20, "fill_disk")}
     assert errors == {"", "short write", "one failure"}
 

@@ -24,7 +24,13 @@ from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.results.failure_points import Assignment, Exploration, Point, PointTrial
+from planc_runtime.results.failure_points import (
+    Assignment,
+    Exploration,
+    Point,
+    PointTrial,
+    Undecided,
+)
 from planc_runtime.results.failure_points import TrialOutcome as Outcome
 from planc_runtime.results.summary import FaultSummary
 
@@ -45,7 +51,7 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 class Executor:
     """The operation writes three files. `fails` gets the trials of a cluster, `alone` a plan."""
 
-    backend, stops, is_hasty = "sim", 0, False
+    backend, stops, shortens_waits = "sim", 0, False
 
     def __init__(self, fails: Callable[[list[PointTrial]], bool], alone: Callable[[str], bool]):
         self.fails, self.alone = fails, alone
@@ -55,12 +61,13 @@ class Executor:
         if trial.exploration is None:
             return FAILED if self.alone(" ".join(print_plan(trial).split())) else PASSED
         known = trial.exploration.model_copy(update={"batch": [], "is_verified": False}, deep=True)
-        task, known.was_hasty = known.assignment, self.is_hasty
+        task, known.has_shortened_wait = known.assignment, self.shortens_waits
         if not (known.is_traced or task.recovering or task.is_first_start or task.is_load):
             known.points = [Point(node="db", verb="writes", label=each) for each in LABELS]
             known.trials = [crash(point) for point in range(len(LABELS))]
+            known.queue = [*range(len(LABELS))]
         known.is_traced = True
-        for each in known.untried:
+        for each in (known.trials[index] for index in known.queue):
             known.batch.append(each.point)
             if self.fails([known.trials[index] for index in known.batch]):
                 Path("run/logs").mkdir(parents=True, exist_ok=True)
@@ -96,12 +103,12 @@ def test_a_failure_that_no_new_cluster_repeats_keeps_its_logs_and_earlier_trials
     assert outcomes(stats) == ["passed", "failed", "passed"]
     [finding] = stats.findings
     assert [f'writes "{each}"' in finding.plan.text for each in LABELS] == [True, True, False]
-    assert Path("kept/unconfirmed_1/logs/db.log").read_text() == "the cause"
+    assert Path("kept/failed_1/logs/db.log").read_text() == "the cause"
 
 
 def test_a_failure_that_only_a_shortened_wait_causes_is_no_finding() -> None:
-    executor = Executor(lambda batch: not batch[-1].is_patient, lambda _: False)
-    executor.is_hasty = True
+    executor = Executor(lambda batch: not batch[-1].has_full_waits, lambda _: False)
+    executor.shortens_waits = True
     stats = hunt(executor, Part.POINTS)
     assert (outcomes(stats), exit_status(stats)) == (["passed"] * 3, 0)
 
@@ -117,7 +124,7 @@ def test_a_finding_keeps_only_the_earlier_faults_that_it_needs() -> None:
 
 def test_a_late_violation_is_blamed_on_the_trial_that_caused_it() -> None:
     def fails(batch: list[PointTrial]) -> bool:
-        return batch[0].point == 0 and (batch[0].is_patient or len(batch) == 3)
+        return batch[0].point == 0 and (batch[0].has_full_waits or len(batch) == 3)
 
     stats = hunt(Executor(fails, lambda text: 'writes "a"' in text), Part.POINTS)
     assert outcomes(stats) == ["failed", "passed", "passed"]
@@ -136,17 +143,20 @@ def test_damage_that_only_the_next_crash_reveals_is_found_with_a_second_crash() 
 
 def test_an_indeterminate_power_cut_is_no_pass() -> None:
     known = Exploration(
-        assignment=Assignment(loop_line=1, workload="w", sequel="v", faults={}, seconds=1)
+        assignment=Assignment(loop_line=1, workload="w", follow_up="v", faults={}, seconds=1)
     )
     cut = FaultSummary.model_construct(hold=InjectionStatus.INDETERMINATE, proof="a mapped file")
     result = TrialResult("inconclusive", faults=(cut,))
-    assert why_no_pass(result, known) == "its fault was indeterminate: a mapped file"
+    assert why_no_pass(result, known) == (
+        Undecided.UNPROVEN_FAULT,
+        "its fault was indeterminate: a mapped file",
+    )
 
 
 def test_a_statement_claims_only_points_whose_trials_all_have_a_verdict(tmp_path: Path) -> None:
     labels = ("a", "b", "<script>")
     known = Exploration(
-        assignment=Assignment(loop_line=1, workload="w", sequel="v", faults={}, seconds=1),
+        assignment=Assignment(loop_line=1, workload="w", follow_up="v", faults={}, seconds=1),
         is_traced=True,
         points=[Point(node="db", verb="writes", label=each) for each in labels],
         trials=[

@@ -7,7 +7,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from planc.hunt.plurals import plural
-from planc_runtime.results.failure_points import Exploration, Point, PointTrial, TrialOutcome
+from planc_runtime.results.failure_points import (
+    Exploration,
+    Point,
+    PointTrial,
+    TrialOutcome,
+    Undecided,
+)
 from planc_vocabulary.disk_outcomes import OUTCOMES, parse_outcome
 from planc_vocabulary.hunt_faults import DISK_ERRORS
 
@@ -21,6 +27,8 @@ FAULT_NAMES = {
 HUNT_ENDED = "the hunt ended first"
 NO_FAULT = "it repeats a step that was tried, or the fault model has no fault for it"
 _DECIDED = (TrialOutcome.PASSED, TrialOutcome.FAILED)
+_EXCUSED = (Undecided.UNCLAIMED_FAULT, Undecided.UNPROVEN_FAULT)
+"""An unclaimed fault could not have broken a promise, and after an unproven one all checks held."""
 _NO_DIFFERENCE = "it would have made no difference to the steps and unsynced changes that were seen"
 _WIDTH = 100
 _NAMED = 3
@@ -40,6 +48,8 @@ class PointCoverage:
     """False if the trials can only show that the nodes run."""
     doubts: dict[str, None] = field(default_factory=dict)
     """The reasons why a whole run was inconclusive, such as responses that could not be decoded."""
+    restart_failure: str = ""
+    """The failure after a restart between operations, because of which no trial has old data."""
 
     @property
     def points(self) -> list[Point]:
@@ -55,7 +65,7 @@ class PointCoverage:
 
     @property
     def is_cut_short(self) -> bool:
-        has_rest = not self.is_traced or bool(self.count(TrialOutcome.NOT_TRIED))
+        has_rest = not self.is_traced or self.count(TrialOutcome.NOT_TRIED) > self.passed_earlier
         return has_rest and self.obstacle == HUNT_ENDED
 
     def trials_at(self, point: int) -> list[PointTrial]:
@@ -75,18 +85,38 @@ class PointCoverage:
         return sum(map(self.count, _DECIDED))
 
     @property
+    def undecided_trials(self) -> int:
+        """The trials of tolerated faults that have no verdict, although the host was not busy."""
+        excused = (*_EXCUSED, Undecided.BUSY_HOST)
+        doubtful = (each for each in self.trials if each.outcome is TrialOutcome.INCONCLUSIVE)
+        return sum(each.undecided not in excused for each in doubtful)
+
+    @property
+    def passed_earlier(self) -> int:
+        """The trials that this hunt has not run, and that an earlier one of its corpus passed."""
+        return sum(
+            e.outcome is TrialOutcome.NOT_TRIED and e.has_passed_earlier for e in self.trials
+        )
+
+    @property
     def is_complete(self) -> bool:
-        """Whether every trial has a verdict from every check. A rare step may not have recurred."""
+        """Whether no trial and no check is missing that could show a broken promise.
+
+        A failure makes up for the trials that it prevents, whatever its kind.
+        """
         known = self.exploration
+        if known is not None and self.restart_failure and known.assignment.is_start:
+            return True
         if known is None or not known.is_traced:
             return False
         if known.undecided_checks or self.omitted_checks or self.doubts:
             return False
-        return all(
-            each.outcome in _DECIDED
-            or (each.outcome is TrialOutcome.NOT_REACHED and known.points[each.point].is_rare)
-            for each in known.trials
-        )
+        return all(_is_done(each, known) for each in known.trials)
+
+    def _notes(self) -> Iterator[str]:
+        yield from self.doubts
+        if self.restart_failure:
+            yield f"old data ({self.restart_failure})"
 
     def statement(self) -> str:
         """Return one short line for the terminal. It names the first gaps, and counts the rest."""
@@ -107,14 +137,14 @@ class PointCoverage:
         if (known := self.exploration) is None:
             return
         doubtful = (each for each in self.trials if each.outcome is TrialOutcome.INCONCLUSIVE)
-        yield from (f"{FAULT_NAMES[each.kind]} (indeterminate)" for each in doubtful)
+        yield from (f"{FAULT_NAMES[each.kind]} ({each.undecided})" for each in doubtful)
         if self.obstacle != HUNT_ENDED:
             yield self.obstacle
         if known.points and not self.has_checks:
             yield "its effects"
         if checks := len(known.undecided_checks) + len(self.omitted_checks):
             yield plural(checks, "check")
-        yield from (*self.doubts, *known.blind_spots)
+        yield from (*self._notes(), *known.blind_spots)
         untried = (name for name, why in self.untried_outcomes() if why != _NO_DIFFERENCE)
         yield from sorted(untried, key=lambda name: name not in FAULT_NAMES.values())
         if known.background:
@@ -161,8 +191,7 @@ class PointCoverage:
         if self.decided_trials < len(self.trials):
             trials = f"{self.decided_trials} of {trials}"
         text = f"{covered} of {plural(len(self.points), 'point')}, {trials}"
-        failed = self.count(TrialOutcome.FAILED)
-        return f"{text}, {failed} failed" if failed else text
+        return ", ".join([text, *_other_counts([self], with_failures=True)])
 
     def gaps(self) -> Iterator[str]:
         if (known := self.exploration) is None:
@@ -185,7 +214,7 @@ class PointCoverage:
             yield f"{_listed(known.background)} (the idle cluster does that too)"
         yield from (f"`{check}` ({why})" for check, why in known.undecided_checks.items())
         yield from (f"`{check}` (it fails without a fault)" for check in self.omitted_checks)
-        yield from self.doubts
+        yield from self._notes()
         outcomes: dict[str, list[str]] = {}
         for name, why in self.untried_outcomes():
             outcomes.setdefault(why, []).append(name)
@@ -193,6 +222,10 @@ class PointCoverage:
 
     def why_undecided(self, trial: PointTrial) -> str:
         match trial.outcome:
+            case TrialOutcome.NOT_TRIED if trial.has_passed_earlier:
+                return "an earlier hunt has passed it"
+            case TrialOutcome.ACCEPTED:
+                return "a plan accepts its failures"
             case TrialOutcome.NOT_TRIED:
                 return self.obstacle
             case TrialOutcome.NOT_REACHED:
@@ -209,7 +242,28 @@ _RANKS = (
     TrialOutcome.NOT_TRIED,
     TrialOutcome.SKIPPED,
     TrialOutcome.PASSED,
+    TrialOutcome.ACCEPTED,
 )
+
+
+def _is_done(trial: PointTrial, known: Exploration) -> bool:
+    match trial.outcome:
+        case TrialOutcome.NOT_TRIED:
+            return trial.has_passed_earlier
+        case TrialOutcome.NOT_REACHED:
+            return known.points[trial.point].is_rare
+        case TrialOutcome.INCONCLUSIVE:
+            return trial.undecided in _EXCUSED
+    return True
+
+
+def _other_counts(subjects: Sequence[PointCoverage], *, with_failures: bool) -> Iterator[str]:
+    counts = {
+        "failed": with_failures * sum(each.count(TrialOutcome.FAILED) for each in subjects),
+        "passed in earlier hunts": sum(each.passed_earlier for each in subjects),
+        "accepted": sum(each.count(TrialOutcome.ACCEPTED) for each in subjects),
+    }
+    yield from (f"{count} {name}" for name, count in counts.items() if count)
 
 
 def overall_statement(subjects: Sequence[PointCoverage]) -> str:
@@ -221,9 +275,11 @@ def overall_statement(subjects: Sequence[PointCoverage]) -> str:
         f"failure points: complete for {complete} of {len(subjects)} operations and starts, "
         f"with {len(decided)} of {plural(len(trials), 'known trial')}"
     ]
+    parts[0] = ", ".join([parts[0], *_other_counts(subjects, with_failures=False)])
     if any(each.is_cut_short for each in subjects):
         parts.append("`--points` gives them all the time")
-    tried = set(map(_outcome_name, decided))
+    trials = [each for each in trials if each.outcome is not TrialOutcome.ACCEPTED]
+    tried = {_outcome_name(e) for e in trials if e.outcome in _DECIDED or e.has_passed_earlier}
     if untried := [e for e in dict.fromkeys(map(_outcome_name, trials)) if e not in tried]:
         parts.append(f"never tried: {', '.join(untried)}")
     return "; ".join(parts)

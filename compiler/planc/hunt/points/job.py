@@ -1,4 +1,4 @@
-"""The state of one subject between its turns in the points stage."""
+"""What the points stage knows about one subject, and the tasks that workers run for it."""
 
 from __future__ import annotations
 
@@ -6,66 +6,89 @@ from dataclasses import dataclass, field
 from random import Random
 
 from planc.hunt.points.coverage import PointCoverage
-from planc.hunt.points.subjects import Subject
+from planc.hunt.points.scripts import Scripts
+from planc.hunt.points.subjects import PointSubject
 from planc.hunt.trial_result import TrialResult
 from planc.syntax import nodes as n
-from planc_runtime.results.failure_points import (
-    PointTrial,
-)
+from planc_runtime.results.failure_points import Exploration, PointTrial, Rank
 
 
 @dataclass(eq=False)
 class Job:
-    subject: Subject
+    subject: PointSubject
     coverage: PointCoverage
     random: Random
+    planted_bug: str | None = None
     omitted: list[n.Node] = field(default_factory=list)
-    has_needed_patience: bool = False
+    has_baseline: bool = False
+    """Whether it is traced, and its checks have held without a fault."""
+    has_needed_full_waits: bool = False
     is_flushed: bool = False
     """Set when a file that start-up leaves unsynced has failed a power cut. It would fail all."""
     losing_nodes: set[str] = field(default_factory=set)
     """The nodes that have failed a power cut for another reason."""
     restarts: bool = True
     """Cleared when a restart between operations has failed. It would fail every trial."""
-    seed: int = 0
-    """That of its last loop. With it, a trial of the load on `sim` makes the traced steps."""
+    unverified: set[int] = field(default_factory=set)
+    """The indexes of the trials whose cluster has once ended before their last checks."""
+    trace_seed: int = 0
+    """With this seed, a trial of the load on `sim` makes the traced steps."""
     spent: int = 0
-    running: list[PointTrial] = field(default_factory=list)
-    """The trials that have a cluster of their own at this moment."""
+    tasks: list[Task] = field(default_factory=list)
     is_blocked: bool = False
 
     @property
-    def unclaimed(self) -> list[PointTrial]:
-        untried = self.coverage.exploration.untried if self.coverage.exploration else []
-        return [each for each in untried if not any(each is other for other in self.running)]
+    def known(self) -> Exploration:
+        assert self.coverage.exploration is not None
+        return self.coverage.exploration
 
     @property
-    def needs_loop(self) -> bool:
-        known = self.coverage.exploration
-        if known is None or not known.is_traced or known.untried_in_loop:
-            return True
-        # The checks have yet to hold without a fault.
-        return not (known.is_verified or known.batch)
+    def waiting(self) -> list[PointTrial]:
+        """The trials that no worker has taken, the most promising first."""
+        if not self.has_baseline:
+            return []
+        taken = {id(trial) for task in self.tasks for trial in task.trials}
+        return [each for each in self.known.untried if id(each) not in taken]
 
     @property
-    def has_work(self) -> bool:
-        return not self.is_blocked and (self.needs_loop or bool(self.unclaimed))
+    def next_rank(self) -> Rank | None:
+        """The rank of the work that a worker could take. A trace counts as a first fault."""
+        if self.is_blocked:
+            return None
+        if self.has_baseline:
+            return next((each.rank for each in self.waiting), None)
+        return None if self.tasks else Rank(is_stock=self.subject.recovering in self.subject.stock)
 
-    @property
-    def is_stock(self) -> bool:
-        """Whether all that remains concerns the internals of stock servers."""
-        if not self.coverage.is_traced:
-            return self.subject.recovering in self.subject.stock
-        return all(each.rank.is_stock for each in self.unclaimed)
+    def scripts(self) -> Scripts:
+        omitted, bug = tuple(self.omitted), self.planted_bug
+        return Scripts(
+            self.subject, bug, omitted, is_flushed=self.is_flushed, restarts=self.restarts
+        )
 
-    def omit_failed_check(self, result: TrialResult) -> bool:
+    def omit_failed_check(self, result: TrialResult, used: Scripts) -> bool:
         """Continue without a check that needs the plan's own load. Return whether there is one."""
         failed = result.violations[0]
-        if failed.check is None or failed.check in self.omitted:
+        if failed.check is None or failed.check in used.omitted:
             return False
-        self.omitted.append(failed.check)
-        self.coverage.omitted_checks.append(failed.text)
+        # Another worker may have met it meanwhile.
+        if failed.check not in self.omitted:
+            self.omitted.append(failed.check)
+            self.coverage.omitted_checks.append(failed.text)
         return True
 
     def block(self, obstacle: str) -> None:
         self.is_blocked, self.coverage.obstacle = True, obstacle
+
+
+@dataclass(eq=False)
+class Task:
+    """The work of one cluster: a trace, some trials that share it, or one that needs it alone."""
+
+    job: Job
+    trials: list[PointTrial]
+    seed: int
+    scripts: Scripts
+
+    @property
+    def is_alone(self) -> bool:
+        return any(each.is_alone for each in self.trials)

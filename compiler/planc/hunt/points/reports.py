@@ -75,9 +75,9 @@ def _case(coverage: PointCoverage, is_required: bool) -> TestCase:
     statement = coverage.full_statement()
     details = "\n".join(_described(coverage, {TrialOutcome.FAILED, *_UNDECIDED}))
     case = TestCase(coverage.name, classname="failure points", stdout=statement)
-    if coverage.count(TrialOutcome.FAILED):
+    if any(e.outcome is TrialOutcome.FAILED and not e.is_excused for e in coverage.trials):
         case.add_failure_info(statement, details, "failed")
-    elif coverage.count(TrialOutcome.INCONCLUSIVE) or (is_required and not coverage.is_complete):
+    elif coverage.undecided_trials or (is_required and not coverage.is_complete):
         case.add_failure_info(statement, details, "inconclusive")
     elif not coverage.is_complete:
         case.add_skipped_info(statement, details)

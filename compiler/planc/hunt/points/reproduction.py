@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+import math
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -11,10 +12,11 @@ from planc.hunt.points.cases import Age, Case, Recipe
 from planc.hunt.points.scenario_parts import is_readiness
 from planc.hunt.statement_filter import is_cross_service_check, is_history_check
 from planc.hunt.trial import Trial
-from planc.hunt.trial_result import UNFINISHED, TrialResult
+from planc.hunt.trial_result import UNFINISHED, TrialResult, TrialViolation
+from planc.runner.violation_classification import SAFETY
 from planc_runtime.results.failure_points import Phase
 
-_MAX_SHRINKING_RUNS = 12
+Run = Callable[[Trial], TrialResult]
 
 
 class Reproduced(NamedTuple):
@@ -24,22 +26,32 @@ class Reproduced(NamedTuple):
 
 
 class Reproduction:
-    def __init__(
-        self, plan: Callable[[Recipe], Trial], run: Callable[[Trial], TrialResult]
-    ) -> None:
+    def __init__(self, plan: Callable[[Recipe], Trial], run: Run) -> None:
         self._plan = plan
         self._run = run
         self._passed: set[Recipe] = set()
+        self._runs_left = math.inf
+        self._wanted: TrialViolation | None = None
         self.is_cut_short = False
 
     def find(self, batch: Sequence[Case], rounds: int) -> Reproduced | None:
         """Repeat the failure of a cluster that had some trials in some rounds of operations."""
-        found = next(filter(None, map(self._attempt, _suspects(batch, rounds))), None)
-        return found and self.simplify(found)
+        return self._first_failure([*_suspects(batch), whole_batch(batch, rounds)])
 
-    def simplify(self, found: Reproduced) -> Reproduced:
+    def reduce(self, failure: Reproduced, batch: Sequence[Case], max_runs: int) -> Reproduced:
+        """Return the smallest form of a failure that some runs find. It may be the failure itself.
+
+        `batch` has the trials of its cluster, unless that was a new one.
+        """
+        self._runs_left, self._wanted = max_runs, failure.result.violations[0]
+        found = self._first_failure(_suspects(batch)) if batch else None
+        return self._simplify(found or failure)
+
+    def _first_failure(self, recipes: Iterable[Recipe]) -> Reproduced | None:
+        return next(filter(None, map(self._attempt, recipes)), None)
+
+    def _simplify(self, found: Reproduced) -> Reproduced:
         """Leave out each part that the failure does not need."""
-        runs = iter(range(_MAX_SHRINKING_RUNS))
 
         def fails(recipe: Recipe) -> bool:
             nonlocal found
@@ -51,7 +63,7 @@ class Reproduction:
             # The operations of the other trials stay, because their number may matter.
             rounds = found.recipe.rounds + len(found.recipe.earlier) + 1 - len(cases)
             recipe = replace(found.recipe, case=cases[-1], earlier=tuple(cases[:-1]), rounds=rounds)
-            return next(runs, None) is not None and fails(recipe)
+            return fails(recipe)
 
         fewest((*found.recipe.earlier, found.recipe.case), fails_with)
         if not fails(Recipe(found.recipe.case, earlier=found.recipe.earlier)):
@@ -68,23 +80,31 @@ class Reproduction:
         return found
 
     def _attempt(self, recipe: Recipe) -> Reproduced | None:
-        if self.is_cut_short or recipe in self._passed or not recipe.can_pass:
+        if self.is_cut_short or not self._runs_left or recipe in self._passed:
             return None
+        if not recipe.can_pass:
+            return None
+        self._runs_left -= 1
         result = self._run(trial := self._plan(recipe))
-        has_failed = result.violations and not result.has_missed_fault
+        has_failed = any(map(self._is_wanted, result.violations)) and not result.has_missed_fault
         if has_failed and not lacks_load(trial, result, self._run):
             return Reproduced(recipe, trial, result)
         self._passed.add(recipe)
         self.is_cut_short = result.verdict in UNFINISHED
         return None
 
+    def _is_wanted(self, violation: TrialViolation) -> bool:
+        """An outage shows in whichever check comes first, but none may stand in for lost data."""
+        wanted = self._wanted
+        is_of_data = wanted is not None and wanted.check is not None and wanted.concern == SAFETY
+        return wanted is None or not is_of_data or violation.shows(wanted)
 
-def lacks_load(trial: Trial, failed: TrialResult, run: Callable[[Trial], TrialResult]) -> bool:
+
+def lacks_load(trial: Trial, failed: TrialResult, run: Run) -> bool:
     """Return whether a check such as `count > 10` fails only because the trial sends little."""
     check = failed.violations[0].check
-    if check is None or any(
-        e(check) for e in (is_history_check, is_cross_service_check, is_readiness)
-    ):
+    independent = (is_history_check, is_cross_service_check, is_readiness)
+    if check is None or any(each(check) for each in independent):
         return False
     return any(each.check == check for each in run(replace(trial, schedule=())).violations)
 
@@ -95,7 +115,7 @@ def whole_batch(batch: Sequence[Case], rounds: int) -> Recipe:
     return Recipe(batch[-1], Age.LOADED, idle, tuple(batch[:-1]), restarts_again=True)
 
 
-def _suspects(batch: Sequence[Case], rounds: int) -> Iterator[Recipe]:
+def _suspects(batch: Sequence[Case]) -> Iterator[Recipe]:
     """Yield the recipes that may explain a failure in the last trial, the cheapest first."""
     last = batch[-1]
     yield Recipe(last)
@@ -105,4 +125,3 @@ def _suspects(batch: Sequence[Case], rounds: int) -> Iterator[Recipe]:
     yield Recipe(last, Age.RESTARTED)
     yield Recipe(last, Age.RESTARTED, earlier=tuple(batch[-2:-1]), restarts_again=True)
     yield Recipe(last, Age.LOADED, restarts_again=True)
-    yield whole_batch(batch, rounds)

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from planc.hunt.base_scenario import BaseScenario, LibraryUse, Load, Step
-from planc.hunt.points.subjects import Subject
+from planc.hunt.points.subjects import PointSubject
 from planc.hunt.sent_operations import SentOperation
 from planc.hunt.statement_filter import is_history_check
 from planc.hunt.syntax_node_helpers import CHECKS, duration, name, names_in, words_in
@@ -28,7 +28,7 @@ _MAX_READS = 100
 
 
 class ScenarioParts:
-    def __init__(self, subject: Subject, omitted: Collection[n.Node]) -> None:
+    def __init__(self, subject: PointSubject, omitted: Collection[n.Node]) -> None:
         self._subject = subject
         self._omitted = omitted
         self._sources = dict(subject.base.sources)

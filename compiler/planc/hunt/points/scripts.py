@@ -1,21 +1,19 @@
-"""The scenarios of the points stage: the run that traces a subject, and a trial as its own plan.
-
-A trial of an operation or a recovery must do what `planc_runtime.engine.points.point_probe` does in
-the loop.
-"""
+"""The scenarios of the points stage: the run that traces a subject, and a trial as its own plan."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
+from planc.hunt.advisories import accepted_advisory
 from planc.hunt.base_scenario import BaseScenario, Load
 from planc.hunt.fault_schedule import ScheduledFault
 from planc.hunt.plan_printer import print_plan, repeated_loads
 from planc.hunt.points.cases import FOR, Age, Case, Recipe, fault_text, namings, plain_fault
 from planc.hunt.points.scenario_parts import ScenarioParts
-from planc.hunt.points.subjects import Subject
+from planc.hunt.points.subjects import PointSubject
 from planc.hunt.trial import FaultScript, PlanFile, Trial
 from planc.syntax import nodes as n
 from planc_runtime.results.failure_points import (
@@ -25,6 +23,7 @@ from planc_runtime.results.failure_points import (
     Exploration,
     Phase,
 )
+from planc_runtime.results.trial_steps import TrialStep, needs_second_restart, steps_of
 
 _FIRST_LOAD = 0.5
 """The seconds of load that write the old data. Its reserved keys are never written again."""
@@ -35,10 +34,17 @@ _MARGIN = 1.25
 """The factor by which a step may come later in a trial than in its trace."""
 
 
+class _Statements(NamedTuple):
+    at_start: list[str]
+    during: list[str]
+    """Those in the block of the load."""
+    after: list[str]
+
+
 class Scripts:
     def __init__(
         self,
-        subject: Subject,
+        subject: PointSubject,
         planted_bug: str | None,
         omitted: Collection[n.Node] = (),
         *,
@@ -50,28 +56,38 @@ class Scripts:
         self._planted_bug = planted_bug
         self._is_flushed = is_flushed
         self._restarts = restarts
+        self.omitted = omitted
         self._restarted = subject.restarted if restarts else []
         self.parts = parts = ScenarioParts(subject, omitted)
         # The warm-up would replace every value from before the fault, and so hide its loss.
-        self._sequel = parts.operation if subject.warm_up.verb == "write" else parts.warm_up
+        self._follow_up = parts.operation if subject.warm_up.verb == "write" else parts.warm_up
 
-    def loop(self, known: Exploration | None, seconds: float, seed: int) -> Trial:
+    def loop(
+        self, known: Exploration | None, seconds: float, seed: int, *, only_traces: bool = False
+    ) -> Trial:
         """Return the run that traces the subject unless it is known, and continues its trials."""
         subject, parts = self._subject, self.parts
         before = parts.parse(self._before_loop(is_traced=subject.is_load))
         # The hunt limits the run itself.
         settings = (*subject.base.settings, *parts.parse(["timeout 24h"]))
         base = replace(parts.base([*before, parts.warm_up], parts.operation), settings=settings)
+        unclaimed = {node: subject.unclaimed_at(node) for node, _ in subject.faults}
         assignment = Assignment(
             loop_line=0,
             workload=parts.operation.workloads[0].id,
-            sequel=self._sequel.workloads[0].id,
+            follow_up=self._follow_up.workloads[0].id,
             load=[each.id.rpartition(".")[2] for each in subject.base.target_load.workloads],
             recovering=subject.recovering,
             is_first_start=subject.is_first_start,
             is_load=subject.is_load,
             faults={node: list(kinds) for node, kinds in subject.faults},
+            unclaimed=unclaimed,
+            accepted={
+                node: [kind for kind in kinds if self._is_accepted(kind, node)]
+                for node, kinds in unclaimed.items()
+            },
             stock=subject.stock,
+            only_traces=only_traces,
             restarts=self._restarts,
             seconds=seconds,
         )
@@ -79,8 +95,13 @@ class Scripts:
         trial = replace(self._trial(base, seed), exploration=exploration, must_serve=True)
         loop = repeated_loads(PlanFile(base.plan, print_plan(trial)))[-1]
         exploration.assignment = assignment.model_copy(update={"loop_line": loop.span.line})
-        exploration.rounds, exploration.was_hasty = 0, False
+        exploration.rounds, exploration.has_shortened_wait = 0, False
         return trial
+
+    def _is_accepted(self, kind: str, node: str) -> bool:
+        fault = ScheduledFault(0, 0, self.parts.parse([plain_fault(kind, node)]))
+        trial = Trial(self._subject.base, (fault,), None, 0, extra_kind=kind)
+        return accepted_advisory(trial) is not None
 
     def baseline(self, known: Exploration, seed: int) -> Trial:
         """Return what a loop did before its first trial as a plan, whose faults are restarts."""
@@ -101,18 +122,17 @@ class Scripts:
 
     def _single(self, recipe: Recipe, known: Exploration, seed: int) -> Trial:
         case, parts = recipe.case, self.parts
-        node, is_first = case.trial.target, self._subject.is_first_start
-        during, after = self._fault(case)
-        at_start = [_start_under(case), self._ready(node)] if is_first else []
-        if recipe.restarts_again and case.trial.kind != "cut" and self._restarts:
+        node, script = case.trial.target, self._statements(case, known)
+        after = script.after
+        if recipe.restarts_again and needs_second_restart(case.trial) and self._restarts:
             after += self._second_restart(case)
-        if case.trial.kind != "cut" and not (parts.waits_for(node) or (is_first and not after)):
-            after.append(self._ready(node))
-        lines = (at_start, during, after, self._before(recipe, known))
+        if parts.waits_for(node) and after[-1:] == [self._ready(node)]:
+            after.pop()
+        lines = (script.at_start, script.during, after, self._before(recipe, known))
         cases = (case, *recipe.earlier)
         faults = [(each.trial.kind, each.trial.target, fault_text(each)) for each in cases]
-        script = FaultScript(*map(parts.parse, lines))
-        return self._scripted(script, self._load_of(recipe), faults, known, seed)
+        parsed = FaultScript(*map(parts.parse, lines))
+        return self._scripted(parsed, self._load_of(recipe), faults, known, seed)
 
     def _scripted(
         self,
@@ -126,8 +146,7 @@ class Scripts:
         loads = (e for e in script.before_load if isinstance(e, n.Run | n.RepeatTimes))
         control = self.parts.parse(map(self.parts.without_faults, loads))
         schedule = tuple(ScheduledFault(0, 0, self.parts.parse([text])) for _, _, text in faults)
-        model_of = self._subject.model_of
-        unclaimed = (kind for kind, node, _ in faults if kind not in model_of(node).tolerated.kinds)
+        unclaimed = (kind for kind, node, _ in faults if kind in self._subject.unclaimed_at(node))
         return replace(
             self._trial(self.parts.base((), load, script), seed),
             schedule=schedule,
@@ -193,7 +212,8 @@ class Scripts:
     def _before(self, recipe: Recipe, known: Exploration) -> Iterator[str]:
         parts = self.parts
         if phase := recipe.case.point.phase:
-            yield from self._old_data() if recipe.age and phase is not Phase.FIRST_LOAD else ()
+            if recipe.age and phase is not Phase.FIRST_LOAD:
+                yield from self._old_data()
             return
         yield from self._ageing(recipe.age)
         some, one = parts.run(parts.warm_up), parts.run(parts.operation)
@@ -202,9 +222,9 @@ class Scripts:
         # The operations before must have made their last steps, or one of those would trigger it.
         settle = f"wait {100 + round(known.settled_after * 10) * 100}ms"
         for case in recipe.earlier:
-            during, after = self._fault(case)
+            _, during, after = self._statements(case, known)
             yield from (some, settle, *([f"{one} {{", *during, "}"] if during else [one]))
-            yield from (*after, self._ready(case.trial.target))
+            yield from after
         yield from (some, settle)
 
     # --- the fault, and what brings its damage to light -------------------------------------------
@@ -219,42 +239,57 @@ class Scripts:
         # Without the first load, a threshold is reached that much later.
         expected = point.seconds + (0 if recipe.age else _FIRST_LOAD)
         seconds = math.ceil(2 * (expected * _MARGIN + _FIRST_LOAD)) / 2
-        return replace(load, seconds=seconds * max(1, case.trial.attempts))
+        return replace(load, seconds=seconds * (1 + case.trial.misses))
 
-    def _fault(self, case: Case) -> tuple[list[str], list[str]]:
-        """Return the statements in the block of the load, and those after it."""
-        subject, trial, node = self._subject, case.trial, case.trial.target
-        phase, during, after = case.point.phase, list[str](), list[str]()
-        if subject.recovering:
-            after = [plain_fault(subject.restart_of(node), node), _start_under(case)]
-        elif phase is Phase.START:
-            after = [*self._before_stop(), f"stop {node}", _start_under(case)]
-        elif phase is Phase.STOP:
-            after = [*self._before_stop(), fault_text(case), f"stop {node}"]
-            # The disk must work again before the node starts.
-            after += [f"wait {2000 * DOWNTIME:.0f}ms"] if trial.restart else []
-            after += [plain_fault(trial.restart, node)] if trial.restart == "lose_unsynced" else []
-            return [], [*after, "heal all"]
-        elif phase is Phase.AFTER_LOAD:
-            after = [f"over {2 * WINDOW}s {{\n{fault_text(case)}\n}}"]
-        elif not subject.is_first_start:
-            during = [fault_text(case)]
-        if trial.restart:
-            if subject.recovering or phase is Phase.START:
-                after.append(f"wait until ready({node}) or not {node}.running {self._bound(node)}")
-            after += [self.parts.run(self._sequel)] * trial.goes_on
-            after.append(_restart_even_if_down(trial.restart, node))
-        return during, after
+    def _statements(self, case: Case, known: Exploration) -> _Statements:
+        """Print the steps of a trial."""
+        printed, node = _Statements([], [], []), case.trial.target
+        for step in steps_of(case.trial, case.point, known.assignment):
+            if step is TrialStep.FAULT_IN_FIRST_START:
+                printed.at_start.extend([_start_under(case), self._ready(node)])
+            elif step is TrialStep.FAULT_UNDER_LOAD:
+                printed.during.append(fault_text(case))
+            else:
+                printed.after.extend(self._after_load(step, case))
+        return printed
+
+    def _after_load(self, step: TrialStep, case: Case) -> Iterator[str]:
+        trial, node = case.trial, case.trial.target
+        match step:
+            case TrialStep.TAKE_DOWN:
+                yield plain_fault(self._subject.restart_of(node), node)
+            case TrialStep.STOP:
+                yield from (*self._before_stop(), f"stop {node}")
+            case TrialStep.FAULT_IN_START:
+                yield _start_under(case)
+            case TrialStep.FAULT_IN_STOP:
+                yield from (*self._before_stop(), fault_text(case), f"stop {node}")
+                if trial.restart:
+                    # The disk must work again before the node starts.
+                    yield f"wait {2000 * DOWNTIME:.0f}ms"
+                if trial.restart == "lose_unsynced":
+                    yield plain_fault(trial.restart, node)
+                yield "heal all"
+            case TrialStep.FAULT_WHILE_IDLE:
+                yield f"over {2 * WINDOW}s {{\n{fault_text(case)}\n}}"
+            case TrialStep.AWAIT_START:
+                yield f"wait until ready({node}) or not {node}.running {self._bound(node)}"
+            case TrialStep.SEND_AGAIN:
+                yield self.parts.run(self._follow_up)
+            case TrialStep.RESTART:
+                yield _restart_even_if_down(trial.restart, node)
+            case TrialStep.AWAIT_READY:
+                yield self._ready(node)
+            case _:
+                raise AssertionError(f"{step} does not follow the load")
 
     def _second_restart(self, case: Case) -> Iterator[str]:
-        parts, node = self.parts, case.trial.target
         if not self._subject.is_first_start:
-            yield self._ready(node)
             # So early, there may be no acknowledged write for a check to examine.
             if case.point.phase is not Phase.FIRST_LOAD:
-                yield from parts.before_overwriting()
-            yield parts.run(self._sequel)
-        yield f"{plain_fault(self._subject.restart_of(node), node)} {FOR}"
+                yield from self.parts.before_overwriting()
+            yield self.parts.run(self._follow_up)
+        yield from self._restart(case.trial.target)
 
     def _restart(self, node: str) -> Iterator[str]:
         yield f"{plain_fault(self._subject.restart_of(node), node)} {FOR}"

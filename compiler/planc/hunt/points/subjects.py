@@ -17,7 +17,7 @@ _NEED_DATA = frozenset({"cas", "delete", "remove", "dequeue", "pop", "release", 
 
 
 @dataclass(frozen=True)
-class Subject:
+class PointSubject:
     name: str
     base: BaseScenario
     operation: SentOperation
@@ -35,6 +35,15 @@ class Subject:
     def restart_of(self, node: str) -> str:
         """Return the kind of fault with which a node is restarted, or ""."""
         return restart_kind(dict(self.faults)[node])
+
+    def unclaimed_at(self, node: str) -> list[str]:
+        """Return the kinds of a node's faults that no plan claims to tolerate."""
+        tolerated = self.model_of(node).tolerated.kinds
+        return [each for each in dict(self.faults)[node] if each not in tolerated]
+
+    @property
+    def has_unclaimed_restart(self) -> bool:
+        return any(self.restart_of(each) in self.unclaimed_at(each) for each in self.restarted)
 
     @property
     def stock(self) -> list[str]:
@@ -55,22 +64,20 @@ class Subject:
         return next(each for each in self.base.fault_models if node in each.nodes)
 
     @property
-    def is_start(self) -> bool:
-        return self.is_first_start or bool(self.recovering)
-
-    @property
     def is_replicated(self) -> bool:
         return any(each.has_leader and len(each.nodes) > 1 for each in self.base.fault_models)
 
 
-def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[Subject]:
+def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[PointSubject]:
     """Return the operations and loads of all base scenarios, then recoveries and first starts."""
     loads = distinct_loads([each for each in bases if each.operations])
     subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
     return sorted(subjects, key=lambda each: (each.is_first_start, bool(each.recovering)))
 
 
-def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> Iterator[Subject]:
+def _subjects(
+    base: BaseScenario, unsupported: Collection[str], named: bool
+) -> Iterator[PointSubject]:
     faults = tuple(
         (node, _kinds(model, unsupported)) for model in base.fault_models for node in model.nodes
     )
@@ -82,17 +89,17 @@ def _subjects(base: BaseScenario, unsupported: Collection[str], named: bool) -> 
         name = f"{each.name} of {each.workload}" if is_ambiguous else each.name
         alike = [other for other in stores if other.workload == each.workload]
         warm_up = each if each in stores else [*alike, *stores, each][0]
-        yield Subject(name + place, base, each, warm_up, faults)
+        yield PointSubject(name + place, base, each, warm_up, faults)
     first = [*stores, *base.operations][0]
-    yield Subject(f"whole load{place}", base, first, first, faults, is_load=True)
+    yield PointSubject(f"whole load{place}", base, first, first, faults, is_load=True)
     # The nodes of a cluster start alike, and these trials are the slowest.
     nodes = [model.nodes[0] for model in base.fault_models if model.nodes]
     faults = tuple((node, kinds if node in nodes else ()) for node, kinds in faults)
     for node in nodes:
         if restart_kind(dict(faults)[node]):
-            yield Subject(f"recovery of {node}{place}", base, first, first, faults, node)
+            yield PointSubject(f"recovery of {node}{place}", base, first, first, faults, node)
     if any(restart_kind(kinds) for _, kinds in faults):
-        yield Subject(f"start-up{place}", base, first, first, faults, is_first_start=True)
+        yield PointSubject(f"start-up{place}", base, first, first, faults, is_first_start=True)
 
 
 def _kinds(model: FaultModel, unsupported: Collection[str]) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ from planc_runtime.interfaces.io_steps import TracedSteps, Unseen, WatchesSteps
 from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.failure_points import Exploration
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.io_steps import AT_STEP
 
 _UNSEEN_FILES = (Unseen.MAPPED_FILE, Unseen.NATIVE_IO)
@@ -51,20 +52,20 @@ class Explorer(QuickChecks):
     def _iterations(self) -> Iterator[int]:
         raise NotImplementedError
 
-    def _iteration(self) -> Generator[int, None, dict[str, str] | None]:
+    def _iteration(self) -> Generator[int, None, list[ExpectationSummary] | None]:
         """Run the loop's body once, and return what `_undecided` does."""
-        self._state.rounds, self._state.was_hasty = self._state.rounds + 1, False
+        self._state.rounds, self._state.has_shortened_wait = self._state.rounds + 1, False
         self._state.write(self._path)
         yield 0
         return self._undecided()
 
-    def _undecided(self) -> dict[str, str] | None:
-        """Return the iteration's inconclusive checks with their reasons, or None if one failed."""
+    def _undecided(self) -> list[ExpectationSummary] | None:
+        """Return the iteration's inconclusive checks, or None if one failed."""
         self._probe.check_exits()
         if self._recorder.end_scenario is None:
             return None
         results = self._recorder.summary.expectations
-        undecided = {e.text: e.measured for e in results if e.result is Result.INCONCLUSIVE}
+        undecided = [each for each in results if each.result is Result.INCONCLUSIVE]
         results.clear()
         return undecided
 

@@ -24,7 +24,7 @@ class PhaseTrace(NamedTuple):
 
 
 class _Found(NamedTuple):
-    identity: object
+    identity: tuple[object, ...]
     step: IoStep
     ends_series: bool
 
@@ -92,13 +92,13 @@ def _points(
     trace: PhaseTrace, found: Sequence[_Found], name_of: Callable[[str], str]
 ) -> Iterator[Point]:
     groups: dict[object, list[_Found]] = {}
+    # A stop and a start happen once, so each of their steps is a place of its own.
+    is_single = trace.phase in (Phase.STOP, Phase.START)
     for each in found:
-        # A stop and a start happen once, so each of their steps is a place of its own.
-        is_single = trace.phase in (Phase.STOP, Phase.START)
         groups.setdefault(id(each) if is_single else each.identity, []).append(each)
     # The second compaction has more to destroy than the first: what the first has written.
     chosen = {id(group[:2][-1].step): group for group in groups.values()}
-    frequencies, alike = Counter(each.pattern for each in trace.steps), Counter[object]()
+    alike = Counter[object]()
     for step in trace.steps:
         alike[step.node, step.verb, step.peer] += 1
         if group := chosen.get(id(step)):
@@ -111,6 +111,7 @@ def _points(
                 verb_occurrence=alike[step.node, step.verb, step.peer],
                 phase=trace.phase,
                 seconds=step.time - trace.began,
-                frequency=frequencies[step.pattern],
+                frequency=len(group),
                 ends_series=any(each.ends_series for each in group),
+                neighbours="" if is_single else ", ".join(map(str, group[0].identity)),
             )

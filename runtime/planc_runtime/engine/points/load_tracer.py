@@ -72,6 +72,7 @@ class LoadTracer(Explorer):
     def _iterations(self) -> Iterator[int]:
         state, self._is_quick = self._state, True
         if (undecided := (yield from self._iteration())) is not None:
-            state.undecided_checks, state.is_verified = undecided, True
+            state.undecided_checks = {each.text: each.measured for each in undecided}
+            state.is_verified = True
             state.points = select_load_points(self._traces, self._name_of)
             self._plan_trials()

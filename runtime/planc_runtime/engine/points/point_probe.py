@@ -1,15 +1,11 @@
-"""The probe that traces one operation or one recovery, and injects a fault at one of its steps.
-
-A trial here must do what the statements of `planc.hunt.points.scripts` do, because a failure counts
-only if those statements repeat it on a new cluster.
-"""
+"""The probe that traces one operation or one recovery, and injects a fault at one of its steps."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import math
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -36,6 +32,7 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.results.failure_points import DOWNTIME, WINDOW, Point, PointTrial
+from planc_runtime.results.trial_steps import TrialStep
 
 _LONGEST_TRACE = 10.0
 _START_TIMEOUT = 2.0
@@ -43,9 +40,11 @@ _QUIET, _POLL = 0.1, 0.02
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class Activity:
+    """The operation, or the recovery after it, whose steps are explored."""
+
     operation: Workload
-    sequel: Workload
+    follow_up: Workload
     """What is sent after a disk error."""
     recovering: ClusterNode | None
     outage: str
@@ -88,20 +87,20 @@ class PointProbe:
             return list(dict.fromkeys(step.pattern for step in (await trace.read()).steps))
 
     async def trace(
-        self, subject: Subject, idle: Collection[StepPattern], earlier: Trace | None
+        self, activity: Activity, idle: Collection[StepPattern], earlier: Trace | None
     ) -> tuple[Trace, TracedSteps]:
-        """Trace the subject until it is quiet, or has made the steps of an earlier trace."""
-        await self._prepare(subject)
+        """Trace the activity until it is quiet, or has made the steps of an earlier trace."""
+        await self._prepare(activity)
         expected = None if earlier is None else dict(own_steps(earlier, idle)).keys()
         async with self._tracing(self._marker()) as recording:
             began = self.context.now()
-            await self._begin(subject)
-            if subject.recovering:
-                await self._until_ready(subject.recovering)
+            await self._begin(activity)
+            if activity.recovering:
+                await self._until_ready(activity.recovering)
             answered = self.context.now()
             while True:
                 traced = await recording.read()
-                trace = _of_subject(Trace(traced.steps, began, answered), subject)
+                trace = _of_activity(Trace(traced.steps, began, answered), activity)
                 own = dict(own_steps(trace, idle))
                 last = max([answered, *(step.time for step in own.values())])
                 quiet = _QUIET if expected is not None and expected <= own.keys() else WINDOW
@@ -147,27 +146,61 @@ class PointProbe:
 
     # --- trials -----------------------------------------------------------------------------------
 
-    @contextlib.asynccontextmanager
-    async def reaching(
-        self, subject: Subject, point: Point, trial: PointTrial, patience: float
-    ) -> AsyncIterator[bool]:
-        """Yield whether the subject has reached a point. If so, inject the fault afterwards.
+    async def perform(
+        self,
+        steps: Iterable[TrialStep],
+        activity: Activity,
+        point: Point,
+        trial: PointTrial,
+        max_delay: float,
+        on_reached: Callable[[], None],
+    ) -> None:
+        """Execute a trial. Its point may come up to `max_delay` seconds after the activity.
 
         Raises StepFailed if a node does not recover.
         """
-        await self._prepare(subject)
+        target = self.node(trial.target)
+        assert target is not None
+        for step in steps:
+            match step:
+                case TrialStep.TAKE_DOWN:
+                    await self._prepare(activity)
+                case TrialStep.FAULT_UNDER_LOAD | TrialStep.FAULT_IN_START:
+                    if not await self._fault(activity, point, trial, target, max_delay, on_reached):
+                        return await self._until_ready(target)
+                case TrialStep.AWAIT_START:
+                    with contextlib.suppress(CannotRun):
+                        await self.waiter.wait_ready(target)
+                case TrialStep.SEND_AGAIN:
+                    await self.send(activity.follow_up)
+                case TrialStep.RESTART:
+                    await self._restart(trial.restart, target)
+                case TrialStep.AWAIT_READY:
+                    await self._until_ready(target)
+                case _:
+                    raise AssertionError(f"a trial with {step} needs a cluster of its own")
+        return None
+
+    async def _fault(
+        self,
+        activity: Activity,
+        point: Point,
+        trial: PointTrial,
+        target: ClusterNode,
+        max_delay: float,
+        on_reached: Callable[[], None],
+    ) -> bool:
+        """Inject the fault at its point, and heal it. Return whether the point has come."""
         peers = frozenset({self._host(point.peer)} if point.peer else ())
         pattern = StepPattern(self._host(point.node), point.verb, point.label, peers)
         marker = self._marker() if point.is_marked else ""
         armed = await self.world.arm(Trigger(trial.moment, pattern, point.occurrence, marker))
-        target = self.node(trial.target)
-        assert target is not None
-        work = asyncio.ensure_future(self._begin(subject))
+        work = asyncio.ensure_future(self._begin(activity))
         try:
-            is_reached = await self._reaches(armed, subject, work, patience)
-            yield is_reached
+            is_reached = await self._reaches(armed, activity, work, max_delay)
             if is_reached:
-                if subject.recovering:
+                on_reached()
+                if activity.recovering:
                     # A program can make its first step before its backend has reported the start.
                     await asyncio.wait([work], timeout=_START_TIMEOUT)
                 await self._inject(trial.kind, target, outcome=trial.partial, pattern=trial.files)
@@ -179,34 +212,28 @@ class PointProbe:
         finally:
             work.cancel()
             await armed.release()
-        if is_reached and trial.restart:
-            if subject.recovering:
-                # It may give up its start, but the restart must not interrupt it.
-                with contextlib.suppress(CannotRun):
-                    await self.waiter.wait_ready(target)
-            if trial.goes_on:
-                await self.send(subject.sequel)
-            await self.restart(trial.restart, target)
-        else:
-            await self._until_ready(target)
+        return is_reached
 
     async def restart(self, kind: str, node: ClusterNode) -> None:
+        await self._restart(kind, node)
+        await self._until_ready(node)
+
+    async def _restart(self, kind: str, node: ClusterNode) -> None:
         """A node may have exited because of a disk error."""
         if node.running or kind == "lose_unsynced":
             await self._inject(kind, node)
             await self.faults.heal_all()
         if not node.running:
             await self._inject("start", node)
-        await self._until_ready(node)
 
     async def _reaches(
-        self, armed: ArmedTrigger, subject: Subject, work: asyncio.Future[None], patience: float
+        self, armed: ArmedTrigger, activity: Activity, work: asyncio.Future[None], max_delay: float
     ) -> bool:
         async def give_up() -> None:
             await asyncio.wait([work])
-            if subject.recovering:
-                await self._until_ready(subject.recovering)
-            await asyncio.sleep(patience)
+            if activity.recovering:
+                await self._until_ready(activity.recovering)
+            await asyncio.sleep(max_delay)
 
         reached, ended = asyncio.ensure_future(armed.reached()), asyncio.ensure_future(give_up())
         try:
@@ -221,7 +248,7 @@ class PointProbe:
         node = self.node(name)
         return node.machine if node else name
 
-    # --- the subject ------------------------------------------------------------------------------
+    # --- the activity -----------------------------------------------------------------------------
 
     async def send(self, workload: Workload) -> None:
         async with self.blocks.block([workload], None, None):
@@ -231,12 +258,12 @@ class PointProbe:
         for node in self.topology.nodes():
             self.exits.check(node)
 
-    async def _prepare(self, subject: Subject) -> None:
-        if subject.recovering:
-            await self._inject(subject.outage, subject.recovering)
+    async def _prepare(self, activity: Activity) -> None:
+        if activity.recovering:
+            await self._inject(activity.outage, activity.recovering)
 
-    async def _begin(self, subject: Subject) -> None:
-        await (self.faults.heal_all() if subject.recovering else self.send(subject.operation))
+    async def _begin(self, activity: Activity) -> None:
+        await (self.faults.heal_all() if activity.recovering else self.send(activity.operation))
 
     async def _inject(self, kind: str, node: ClusterNode, **options: str) -> None:
         target = NamedValue(NodeSet((node,), single=True), node.display_name)
@@ -253,8 +280,8 @@ class PointProbe:
             raise StepFailed(error.message) from None
 
 
-def _of_subject(trace: Trace, subject: Subject) -> Trace:
-    if (node := subject.recovering) is None:
+def _of_activity(trace: Trace, activity: Activity) -> Trace:
+    if (node := activity.recovering) is None:
         return trace
     steps = [e for e in trace.steps if is_part_of_start(e, node.machine)]
     return replace(trace, steps=steps)

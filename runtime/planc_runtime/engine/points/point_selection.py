@@ -35,7 +35,7 @@ class Trace:
 class Selection(NamedTuple):
     points: list[Point]
     background: list[Point]
-    aftermath: float
+    last_step_delay: float
 
 
 def select_points(

@@ -18,8 +18,9 @@ from typing import Any
 from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.points.explorer import Explorer
-from planc_runtime.engine.points.point_probe import PointProbe, Subject
+from planc_runtime.engine.points.point_probe import Activity, PointProbe
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
+from planc_runtime.engine.points.quick_checks import HeldCheck, may_fail_later
 from planc_runtime.engine.state.operation_log import FIRST_ID
 from planc_runtime.engine.statements.run_block import Block
 from planc_runtime.faults.active_fault_registry import ActiveFault
@@ -28,26 +29,27 @@ from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.failure_points import (
+    TRIALS_PER_CLUSTER,
     PointTrial,
     TrialOutcome,
+    Undecided,
     doubt_about,
     restart_kind,
 )
 from planc_runtime.results.partial_cuts import add_partial_cuts
+from planc_runtime.results.summary import ExpectationSummary
+from planc_runtime.results.trial_steps import needs_second_restart, steps_of
+from planc_vocabulary.result_kinds import ResultKind
 
 _TRACES = 3
-_TRIALS_PER_CLUSTER = 60
-"""The checks read the whole history, so each trial makes the next one slower."""
-_ATTEMPTS = 3
-"""A step may be missing once, because the cluster was still recovering from the trial before."""
-_MIN_SETTLE, _MIN_PATIENCE, _RETRY_PAUSE = 0.02, 0.5, 1.0
+_MIN_SETTLE, _MIN_STEP_TIMEOUT, _RETRY_PAUSE = 0.02, 0.5, 1.0
 
 
 class TrialLoop(Explorer):
     def __init__(self, probe: PointProbe, *parts: Any) -> None:
         super().__init__(probe, *parts)
         self._started = time.perf_counter()
-        self._sequel: Workload | None = None
+        self._follow_up: Workload | None = None
         self._idle: list[StepPattern] = []
         self._traces: list[Trace] = []
         self._trial: PointTrial | None = None
@@ -75,12 +77,11 @@ class TrialLoop(Explorer):
         while not (state.is_traced and state.rounds):
             if (undecided := (yield from self._iteration())) is None:
                 return
-            state.undecided_checks = undecided
+            state.undecided_checks = {each.text: each.measured for each in undecided}
             if len(self._traces) == _TRACES:
                 self._plan()
         for trial in self._trials():
-            self._trial, self._is_quick = trial, not trial.is_patient
-            trial.attempts += 1
+            self._trial, self._is_quick = trial, not trial.has_full_waits
             hit, earlier = len(state.batch), len(self._probe.faults.all)
             if (undecided := (yield from self._iteration())) is None:
                 return
@@ -94,62 +95,59 @@ class TrialLoop(Explorer):
         state.is_verified = not state.batch or (yield from self._iteration()) is not None
         state.write(self._path)
 
-    def _iteration(self) -> Generator[int, None, dict[str, str] | None]:
+    def _iteration(self) -> Generator[int, None, list[ExpectationSummary] | None]:
         undecided = yield from super()._iteration()
         self._has_new_iteration = True
         return undecided
 
     def _trials(self) -> Iterator[PointTrial]:
-        """Stop before the first trial of a stock server, so that other subjects can go first."""
         state = self._state
-        has_own = bool(self._traces) or any(not e.rank.is_stock for e in state.untried_in_loop)
         # A cluster that is slow to start and to age would otherwise get one trial in each turn.
         seconds = max(state.assignment.seconds, 2 * (time.perf_counter() - self._started))
-        for count in range(_TRIALS_PER_CLUSTER):
+        queue = [state.trials[index] for index in state.queue]
+        for count in range(TRIALS_PER_CLUSTER):
             is_late = time.perf_counter() - self._started > seconds
-            due = [each for each in state.untried_in_loop if not (has_own and each.rank.is_stock)]
+            due = [each for each in queue if each.outcome is TrialOutcome.NOT_TRIED]
             if not due or (is_late and count):
                 return
-            yield min(due, key=lambda each: each.attempts)
+            yield min(due, key=lambda each: each.misses)
 
     def _examine_faults(self, passed: PointTrial, faults: Sequence[ActiveFault]) -> None:
         if doubt := doubt_about(each.record for each in faults):
-            passed.outcome, passed.reason = TrialOutcome.INCONCLUSIVE, doubt
+            passed.record_undecided(Undecided.UNPROVEN_FAULT, doubt)
         else:
             changes = [e for each in faults if each.is_at_step for e in each.record.rolled_back]
             add_partial_cuts(self._state, passed, changes, self._config.seed)
 
-    def _judge(self, trial: PointTrial, undecided: dict[str, str], *, is_reached: bool) -> bool:
+    def _judge(
+        self, trial: PointTrial, undecided: Sequence[ExpectationSummary], *, is_reached: bool
+    ) -> bool:
         """Record the outcome of a trial, and return whether the cluster is fit for another.
 
         The checks read the whole history, so one that is undecided would stay so.
         """
         state = self._state
-        doubts = [f"`{k}`: {v}" for k, v in undecided.items() if k not in state.undecided_checks]
-        if is_reached and doubts and len(state.batch) > 1:
+        doubts = [each for each in undecided if each.text not in state.undecided_checks]
+        if not is_reached:
+            state.record_miss(trial)
+        elif not doubts:
+            trial.outcome = TrialOutcome.PASSED
+        elif len(state.batch) > 1:
             # An earlier trial may be the cause, so the next cluster begins with this one.
-            trial.attempts = -1
-        elif is_reached:
-            trial.outcome = TrialOutcome.INCONCLUSIVE if doubts else TrialOutcome.PASSED
-            trial.reason = doubts[0] if doubts else ""
+            trial.needs_new_cluster = True
         else:
-            siblings = [each for each in state.trials if each.point == trial.point]
-            misses = sum(e.attempts for e in siblings if e.outcome is TrialOutcome.NOT_TRIED)
-            has_come = any(each.outcome is TrialOutcome.PASSED for each in siblings)
-            point = state.points[trial.point]
-            # A compaction has fallen into one trace. The trials of the whole load can reach it.
-            enough = 1 if point.is_rare and not point.verb.is_message else _ATTEMPTS
-            if trial.attempts >= _ATTEMPTS or (misses >= enough and not has_come):
-                for each in (trial,) if has_come else siblings:
-                    if each.outcome is TrialOutcome.NOT_TRIED:
-                        each.outcome = TrialOutcome.NOT_REACHED
+            is_busy = any(each.kind is ResultKind.OVERLOAD for each in doubts)
+            why = Undecided.BUSY_HOST if is_busy else Undecided.UNDECIDED_CHECK
+            trial.record_undecided(why, f"`{doubts[0].text}`: {doubts[0].measured}")
         return not doubts
 
     def _plan(self) -> None:
         state = self._state
         selection = select_points(self._traces, self._idle, self._name_of)
-        state.points, state.background, state.aftermath = selection
+        state.points, state.background, state.last_step_delay = selection
         self._plan_trials()
+        if not state.assignment.only_traces:
+            state.queue = [state.index_of(each) for each in state.untried if _follows_trace(each)]
 
     # --- the operation ----------------------------------------------------------------------------
 
@@ -163,16 +161,16 @@ class TrialLoop(Explorer):
     ) -> AbstractAsyncContextManager[Block]:
         assignment, names = self._state.assignment, [each.name for each in workloads]
         clients = [each for each in workloads if isinstance(each, Workload)]
-        if names == [assignment.sequel] and clients:
-            self._sequel = clients[0]
+        if names == [assignment.follow_up] and clients:
+            self._follow_up = clients[0]
         if names != [assignment.workload]:
             return self._once_recovered(
                 super().run(*workloads, seconds=seconds, rate=rate, until=until), clients
             )
-        assert self._sequel is not None
+        assert self._follow_up is not None
         recovering = self._probe.node(assignment.recovering) if assignment.recovering else None
         outage = restart_kind(assignment.faults.get(assignment.recovering, ()))
-        return self._explore(Subject(clients[0], self._sequel, recovering, outage))
+        return self._explore(Activity(clients[0], self._follow_up, recovering, outage))
 
     @asynccontextmanager
     async def _once_recovered(
@@ -190,51 +188,55 @@ class TrialLoop(Explorer):
             await self._recovery.flows.check()
 
     @asynccontextmanager
-    async def _explore(self, subject: Subject) -> AsyncIterator[Block]:
+    async def _explore(self, activity: Activity) -> AsyncIterator[Block]:
         yield Block(self._context)
         state, trial = self._state, self._trial
         if not state.is_traced and not self._traces:
-            await self._learn_idle_steps(subject)
-        elif subject.recovering:
-            await self._probe.send(subject.operation)
+            await self._learn_idle_steps(activity)
+        elif activity.recovering:
+            await self._probe.send(activity.operation)
         if not state.is_traced:
-            await self._trace(subject)
+            await self._trace(activity)
         elif trial is not None:
-            await asyncio.sleep(self._settle + _RETRY_PAUSE * max(0, trial.attempts - 1))
-            point, patience = state.points[trial.point], _MIN_PATIENCE + 3 * state.aftermath
-            async with self._probe.reaching(subject, point, trial, patience) as is_reached:
-                if is_reached:
-                    state.batch.append(next(i for i, e in enumerate(state.trials) if e is trial))
-                    state.write(self._path)
+            await self._try(trial, activity)
         elif self._is_closing and state.assignment.restarts:
             await self._restart_again()
 
-    async def _restart_again(self) -> None:
-        """Do for each node's last trial what the next trial has done for the others.
+    async def _try(self, trial: PointTrial, activity: Activity) -> None:
+        state = self._state
 
-        A bad repair often shows only after more writes and another restart.
-        """
+        def on_reached() -> None:
+            state.batch.append(state.index_of(trial))
+            state.write(self._path)
+
+        await asyncio.sleep(self._settle + _RETRY_PAUSE * trial.misses)
+        point, timeout = state.points[trial.point], _MIN_STEP_TIMEOUT + 3 * state.last_step_delay
+        steps = steps_of(trial, point, state.assignment)
+        await self._probe.perform(steps, activity, point, trial, timeout, on_reached)
+
+    async def _restart_again(self) -> None:
+        """Give each node's last trial the second restart, which the next gave to the others."""
         state = self._state
         await asyncio.sleep(self._settle)
-        hit = {state.trials[e].target for e in state.batch if state.trials[e].kind != "cut"}
+        hit = {state.trials[e].target for e in state.batch if needs_second_restart(state.trials[e])}
         for name in sorted(hit & {e.node for e in state.points if not e.verb.is_message}):
             if node := self._probe.node(name):
                 await self._probe.restart(restart_kind(state.assignment.faults[name]), node)
 
-    async def _learn_idle_steps(self, subject: Subject) -> None:
+    async def _learn_idle_steps(self, activity: Activity) -> None:
         self._idle = await self._probe.idle_steps()
-        if node := subject.recovering:
-            trace, _ = await self._probe.trace(replace(subject, recovering=None), self._idle, None)
-            self._state.settling = select_points([trace], self._idle, str).aftermath
+        if node := activity.recovering:
+            trace, _ = await self._probe.trace(replace(activity, recovering=None), self._idle, None)
+            self._state.settling = select_points([trace], self._idle, str).last_step_delay
             self._idle = [each for each in self._idle if is_part_of_start(each, node.machine)]
 
-    async def _trace(self, subject: Subject) -> None:
-        state, traces, node = self._state, self._traces, subject.recovering
+    async def _trace(self, activity: Activity) -> None:
+        state, traces, node = self._state, self._traces, activity.recovering
         await asyncio.sleep(self._settle)
-        trace, traced = await self._probe.trace(subject, self._idle, traces[0] if traces else None)
+        trace, traced = await self._probe.trace(activity, self._idle, traces[0] if traces else None)
         traces.append(trace)
         if node is None:
-            state.settling = select_points(traces, self._idle, str).aftermath
+            state.settling = select_points(traces, self._idle, str).last_step_delay
         self._note_blind_spots(traced, node)
 
     @property
@@ -248,12 +250,17 @@ class TrialLoop(Explorer):
         length = number(seconds, self._context.scope())
         if self._is_quick and length > self._settle:
             length = self._settle
-            self._note_haste()
+            self._note_shortened_wait()
         await super().wait(length)
 
-    def _note_haste(self) -> None:
-        self._state.was_hasty = True
+    def _note_shortened_wait(self) -> None:
+        self._state.has_shortened_wait = True
         self._state.write(self._path)
+
+    def _leave_to_later_checks(self, check: HeldCheck) -> None:
+        if may_fail_later(check.expectation) and not self._state.has_open_checks:
+            self._state.has_open_checks = True
+            self._state.write(self._path)
 
     def _is_over(self, since: float, deadline: float) -> bool:
         """A suspected violation ends the cluster too. The hunt repeats its trial anyway."""
@@ -262,7 +269,15 @@ class TrialLoop(Explorer):
     def _on_last_verdict(self, verdict: Verdict, since: float) -> None:
         overload = self._cross_service_checks.extender.overload
         if verdict.result is Result.FAILED and overload.explain_delay(since):
-            self._note_haste()
+            self._note_shortened_wait()
 
     def _is_hopeless(self, line: PlanLine, verdict: Verdict) -> bool:
         return verdict.result is Result.INCONCLUSIVE and line.text in self._state.undecided_checks
+
+
+def _follows_trace(trial: PointTrial) -> bool:
+    """The cluster of a trace is aged already, so it gets the first tolerated faults of each point.
+
+    Unclaimed faults never share a cluster with those, and stock servers wait for other subjects.
+    """
+    return trial.is_claimed and trial.rank.turn < 2 and not (trial.is_alone or trial.rank.is_stock)

@@ -1,4 +1,7 @@
-"""The faults that are tried at each failure point, and their order."""
+"""The faults that are tried at each failure point, and their order.
+
+The order is breadth first: each point gets one fault before any gets a second.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +14,7 @@ from planc_runtime.results.failure_points import (
     Point,
     PointTrial,
     Rank,
+    TrialOutcome,
     restart_kind,
 )
 from planc_vocabulary.disk_outcomes import OUTCOMES, DiskOutcome
@@ -20,8 +24,13 @@ from planc_vocabulary.io_steps import Moment, Verb
 _FIRST_REPEATS, _LAST_REPEATS = 12, 2
 """Of many steps with one name, such as the writes of a large file, only these are tried."""
 _EARLY_REPEATS = 2
-_ORDER = ("crash", "cut", "lose_unsynced", "fill_disk", "fail_fsync")
 _DESTRUCTIVE = (Verb.RENAMES, Verb.REMOVES, Verb.TRUNCATES)
+_CRASH_FIRST = ("crash", "cut", "lose_unsynced", "fill_disk", "fail_fsync")
+"""A crash loses the message too, and it stops between a destructive step and its repair."""
+_POWER_CUT_FIRST = ("lose_unsynced", "crash", "fail_fsync", "fill_disk")
+"""A power cut includes a crash, and has most to lose before a sync and after the last step."""
+_FULL_DISK_FIRST = ("fill_disk", "lose_unsynced", "crash")
+"""A full disk keeps the write from happening too, and runs the code that handles the error."""
 
 
 def plan_trials(
@@ -35,10 +44,10 @@ def plan_trials(
     # A node that calls no other is usually a database. It has seen more tests than its callers, and
     # takes longer to restart.
     callers = {each.node for each in points if each.verb is Verb.SENDS}
-    tiers = dict(_tiers(points))
+    ranks = dict(_ranks(points))
     trials = [
         each
-        for trial in _trials(points, tiers, faults, mapping)
+        for trial in _trials(points, ranks, faults, mapping)
         if trial.kind in faults.get(trial.target, ()) and _is_possible(trial, points, assignment)
         for each in _variants(trial, points[trial.point], faults[trial.target])
     ]
@@ -47,18 +56,45 @@ def plan_trials(
         # Only the first recovery of a cluster follows the plan's load.
         follows_load = point.is_rare and bool(assignment.recovering)
         each.is_alone = assignment.is_load or assignment.is_first_start or follows_load
-        each.rank = Rank(
+        kinds = {each.kind, each.restart}
+        each.is_claimed = kinds.isdisjoint(assignment.unclaimed.get(each.target, ()))
+        each.rank = ranks[each.point]._replace(
             is_stock=is_internal and each.target in assignment.stock,
             is_store=is_internal and bool(callers) and each.target not in callers,
-            tier=tiers[each.point] + (each.kind in DISK_ERRORS) + each.goes_on,
-            kind=_ORDER.index(each.kind),
-            frequency=point.frequency,
         )
+        if each.kind in assignment.accepted.get(each.target, ()):
+            each.outcome = TrialOutcome.ACCEPTED
+    _assign_turns([each for each in trials if each.outcome is TrialOutcome.NOT_TRIED], points)
     return sorted(trials, key=lambda each: each.rank)
 
 
-def _tiers(points: Sequence[Point]) -> Iterator[tuple[int, int]]:
-    """Yield the index of each point that gets trials, and how long those can wait.
+def _assign_turns(trials: Sequence[PointTrial], points: Sequence[Point]) -> None:
+    """Give each place the fault that suits it best first, and a tolerated one by its second turn.
+
+    A failure under an unclaimed fault is only an advisory, so it says nothing about the promise.
+    """
+    places: dict[object, list[PointTrial]] = {}
+    for each in trials:
+        places.setdefault((each.point, each.moment, each.rank.is_stock), []).append(each)
+    for alike in places.values():
+        kinds = _kinds_in_order(alike[0], points[alike[0].point])
+        first, *rest = sorted(
+            alike, key=lambda e: (e.rank.is_store, bool(e.partial) + e.goes_on, kinds.index(e.kind))
+        )
+        rest.sort(key=lambda each: not each.is_claimed)
+        for turn, each in enumerate((first, *rest)):
+            each.rank = each.rank._replace(turn=turn)
+
+
+def _kinds_in_order(trial: PointTrial, point: Point) -> Sequence[str]:
+    if point.verb.is_message or not trial.rank.is_safe:
+        return _CRASH_FIRST
+    is_peak = point.verb is Verb.SYNCS or trial.moment is Moment.AFTER
+    return _POWER_CUT_FIRST if is_peak else _FULL_DISK_FIRST
+
+
+def _ranks(points: Sequence[Point]) -> Iterator[tuple[int, Rank]]:
+    """Yield the index of each point that gets trials, and its place among the points.
 
     Old data is most at risk next to a step that destroys some, and the tenth line of a log is
     unlikely to show more than the first.
@@ -72,8 +108,12 @@ def _tiers(points: Sequence[Point]) -> Iterator[tuple[int, int]]:
         # A crash before a line of a log is also the only one after the step before it.
         if is_spare and seen[names[index - 1]] > _FIRST_REPEATS:
             continue
-        is_late = seen[name] > _EARLY_REPEATS or point.is_rare
-        yield index, (not is_risky) + 2 * is_late
+        rank = Rank(
+            is_repetition=(seen[name] > _EARLY_REPEATS and not point.neighbours) or point.is_rare,
+            frequency=point.frequency if point.neighbours else totals[name],
+            is_safe=not is_risky,
+        )
+        yield index, rank
 
 
 def _trials(
@@ -97,8 +137,7 @@ def _trials(
 def _is_possible(trial: PointTrial, points: Sequence[Point], assignment: Assignment) -> bool:
     point = points[trial.point]
     if trial.kind == "cut":
-        is_start = assignment.is_first_start or bool(assignment.recovering)
-        return not is_start and point.phase not in (Phase.STOP, Phase.START)
+        return not assignment.is_start and point.phase not in (Phase.STOP, Phase.START)
     if trial.kind in DISK_ERRORS:
         # A node may refuse to start on a broken disk, and a scenario cannot begin without it.
         return not assignment.is_first_start
