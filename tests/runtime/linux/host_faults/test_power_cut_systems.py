@@ -124,8 +124,10 @@ def test_redis_that_syncs_every_second_loses_the_last_one_only(tmp_path: Path) -
         await redis.request("SET early 1")
         before = await _syncs(world)
         async with asyncio.timeout(30):
-            while await _syncs(world) == before:  # noqa: ASYNC110
-                await asyncio.sleep(0.05)
+            while await _syncs(world) == before:
+                await asyncio.sleep(0.1)
+                # `before` may include the sync of that write, and Redis syncs only after a write.
+                await redis.request("SET other 1")
         await redis.request(*(f"SET late{number} 1" for number in range(50)))
         (loss,) = await _cut_all(world, ("r1",))
         await redis.start()
