@@ -213,7 +213,7 @@ def test_a_hunt_saves_no_mark_and_recognizes_a_marked_finding(starter: Path, pla
 
     marked = re.sub(r"(?m)^  expect history.*", r'\g<0> xfail "BUG-9"', finding.read_text())
     finding.write_text(marked)
-    assert "known bug: BUG-9" in planc(*hunt).out
+    assert re.search(r"(?m)^known bug: .*\n  its reason: BUG-9$", planc(*hunt).out)
 
 
 def test_the_formatter_keeps_the_mark_last(starter: Path, planc: Planc) -> None:

@@ -231,6 +231,9 @@ def _conclusion(stats: HuntStats) -> str:
     if gap is Gap.INCOMPLETE_OPENING:
         seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
         missing = plural(len(stats.opening.missing()), "more incident")
+        if status == FINDINGS:
+            # `--first` may have ended the hunt, and then more time would not help.
+            return f"the opening is incomplete: it has {missing}"
         return (
             f"the opening is incomplete: it needs about {seconds} s for {missing}; "
             "raise `--for` or `--runs`"
