@@ -9,6 +9,7 @@ import pytest
 from tests.hunt.schedules import fault
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.exit_rule import exit_status
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_confirmation import Confirmer
 from planc.hunt.failure_triage import Triage
@@ -16,7 +17,6 @@ from planc.hunt.finding_store import FindingStore
 from planc.hunt.parameter_variation import parse_ranges
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.stats import HuntStats
-from planc.hunt.summary import exit_status
 from planc.hunt.syntax_node_helpers import GENERATED, any_one_of, call, name
 from planc.hunt.syntax_printer import SyntaxPrinter
 from planc.hunt.trial import PlanFile, Trial

@@ -11,12 +11,13 @@ from tests.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.episode_confirmation import suspects
+from planc.hunt.exit_rule import exit_status
 from planc.hunt.failure_grouping import failures_of
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.opening_rounds import undecided_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Search
-from planc.hunt.summary import exit_status, markdown_report, terminal_summary
+from planc.hunt.summary import markdown_report, terminal_summary
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import PlanFile
 from planc.hunt.trial_executor import compile_plan

@@ -11,13 +11,14 @@ from random import Random
 import pytest
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.exit_rule import exit_status
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.opening_rounds import Outcome, Round
 from planc.hunt.overview import overview_lines
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.search import Part, Search
 from planc.hunt.stats import HuntStats, RunPurpose
-from planc.hunt.summary import exit_status, summary_lines
+from planc.hunt.summary import summary_lines
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import compile_plan

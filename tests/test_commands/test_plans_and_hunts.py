@@ -9,8 +9,8 @@ from tests.hunt.test_opening import hunt, place
 from tests.hunt.test_outcomes import PASSED
 
 from planc.cli.main import main
+from planc.hunt.exit_rule import exit_status
 from planc.hunt.plan_printer import print_plan
-from planc.hunt.summary import exit_status
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc_vocabulary.result_kinds import ResultKind
 

@@ -22,6 +22,7 @@ from planc.hunt.points.coverage import overall_statement
 from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
+from planc_runtime.results.failure_points import TrialOutcome
 
 _WITHOUT_VERDICT = {
     "inconclusive": "inconclusive",
@@ -221,6 +222,12 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
     # An episode that has a cluster of its own is also one of the runs.
     for excuse, count in (episodes | stats.excused_runs).items():
         yield f"{count} undecided {excuse.value}, which does not affect the exit status"
+    at_points = sum(e.count(TrialOutcome.INCONCLUSIVE) - e.undecided_trials for e in stats.points)
+    if at_points and not stats.only_points:
+        yield (
+            f"{plural(at_points, 'trial')} at points without a verdict, which does not affect the "
+            "exit status; the report says why"
+        )
 
 
 def _conclusion(stats: HuntStats) -> str:

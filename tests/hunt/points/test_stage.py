@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.exit_rule import exit_status
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.coverage import PointCoverage, overall_statement
@@ -17,7 +18,6 @@ from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
 from planc.hunt.search import Part, Search
 from planc.hunt.stats import HuntStats
-from planc.hunt.summary import exit_status
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
