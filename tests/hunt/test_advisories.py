@@ -313,6 +313,12 @@ def test_the_advice_makes_a_finding_and_keeps_the_tolerated_faults(incident, vic
     assert (incident, victim) not in claimed(before)
 
 
+def test_the_advice_for_a_cluster_that_no_extension_can_reach():
+    base = load(own="cluster cache { nodes 1 of r.redis as cache1 }")
+    advisory = advisory_of(episode(base, "loses power", "cache"), TrialResult(""), LOST)
+    assert advisory.advice()[1].endswith("move `cluster cache` out of its scenario")
+
+
 def test_lint_knows_the_names(planc):
     assert ADVISORY_NAMES.isdisjoint(Selection().known())
     load('allow power-cut "a battery"\nallow powr-cut "x"', own='allow crash ""')

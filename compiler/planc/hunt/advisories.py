@@ -19,6 +19,7 @@ from planc.hunt.unclaimed_faults import (
     injected_unclaimed,
     scheduled_unclaimed,
 )
+from planc.syntax import nodes as n
 from planc.vocabulary.advisories import AdvisoryKind
 
 
@@ -97,6 +98,8 @@ def _promises(base: BaseScenario, faults: Sequence[UnclaimedFault]) -> Iterator[
         own = [each for each in faults if each.model.cluster == cluster]
         line = model.tolerates_line({each.kind for each in own}, max(each.down for each in own))
         if not model.declared_at:
-            yield f"`extend {cluster} {{ {line} }}` to {base.plan}"
+            is_local = any(isinstance(e, n.Cluster) and e.name.id == cluster for e in base.settings)
+            move = f", and move `cluster {cluster}` out of its scenario" if is_local else ""
+            yield f"`extend {cluster} {{ {line} }}` to {base.plan}{move}"
         for location in model.declared_at:
             yield f"`{line}` to the service at {location}"
