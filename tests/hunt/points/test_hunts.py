@@ -58,9 +58,7 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
         ("in_place", 'crash db before it writes "orders"', "sim"),
         ("compacts_in_place", 'crash db before it writes "orders"', "sim"),
         pytest.param("no_deduplication", "cut connections of db before it", "sim", marks=NIGHTLY),
-        pytest.param("ignores_errors", "fill disk of db before it", "sim", marks=NIGHTLY),
         pytest.param("stale_lock", "crash db before it", "sim", marks=NIGHTLY),
-        pytest.param("ignores_failed_sync", "fail fsync of db before it", "sim", marks=NIGHTLY),
         pytest.param("torn_version", 'crash db before it writes "VERSION"', "sim", marks=NIGHTLY),
         pytest.param("in_place", 'crash db before it writes "orders"', "local", marks=NIGHTLY),
     ],
@@ -75,12 +73,30 @@ def test_a_finding_names_its_step_and_is_a_regression_test(
     assert fault in words(finding)
     assert 'use "plans/shop.plan"' in words(finding)
     assert "service store" not in words(finding)
-    assert ("do not claim" in words(finding)) == bug.startswith("ignores")
-    assert ("tags serves-again" in words(finding)) == (bug == "stale_lock")
+    assert "tags serves-again" in words(finding)
     assert 'data-outcome="failed"' in Path("reports/hunted/points/index.html").read_text()
     assert planc("run", str(finding), "--on", backend, "--plant", bug).status == 1
     assert planc("run", str(finding), "--on", backend).status == 0
     assert planc("lint", str(finding)).status == 0
+
+
+@NIGHTLY
+@pytest.mark.parametrize(
+    ("bug", "fault", "name"),
+    [
+        ("ignores_errors", "fill disk of db before it", "full-disk"),
+        ("ignores_failed_sync", "fail fsync of db before it", "failed-sync"),
+    ],
+)
+def test_an_unclaimed_disk_error_is_an_advisory(
+    planc: Planc, bug: str, fault: str, name: str
+) -> None:
+    done = planc(*HUNT, "--points", "--plant", bug)
+
+    assert done.status == 0, done.out
+    [text] = (each for each in map(words, findings()) if f"allow {name} " in each)
+    assert (fault in text, f"catches {bug}" in text) == (True, True)
+    assert ET.parse("reports/hunted/points/junit.xml").getroot().get("failures") == "0"
 
 
 @NIGHTLY

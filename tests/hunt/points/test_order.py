@@ -179,6 +179,18 @@ def test_a_trial_passes_only_if_its_cluster_lived_to_the_late_checks() -> None:
     assert tried.count(("log0", "crash", "before", "", False)) == 2
 
 
+def test_the_trials_of_an_accepted_fault_are_counted_and_do_not_run() -> None:
+    plan, title = Path("plans/shop.plan"), 'scenario "orders are kept" {\n'
+    plan.write_text(plan.read_text().replace(title, f'{title}  allow full-disk "it is large"\n'))
+
+    hunt = Hunt().run()
+
+    assert {each.kind for _, each in hunt.log} == {"crash", "lose_unsynced"}
+    load = hunt.stage.coverage[1]
+    assert load.totals() == "2 of 2 points, 4 of 10 trials, 6 accepted"
+    assert load.is_complete
+
+
 @pytest.mark.parametrize(
     ("kind", "results", "why", "counted"),
     [
