@@ -152,9 +152,13 @@ def test_a_round_passes_only_when_its_bound_has_passed() -> None:
     assert len(result.rounds) == 31
 
 
-def test_a_healthy_service_passes_every_round() -> None:
-    result = run(in_rounds("", "restart app", "pause app", "crash app"))
+def test_a_healthy_service_passes_every_round_also_in_a_saved_plan(planc: Planc) -> None:
+    result = run(trial := in_rounds("", "restart app", "pause app", "crash app"))
     assert (result.verdict, outcomes(result)) == ("passed", ["passed"] * 3)
+
+    Path("plans/p.plan").write_text(print_plan(trial))
+    planc("run", "plans/p.plan")
+    assert only_summary().verdict == "passed"
 
 
 def test_at_least_once_leaves_nothing_open() -> None:
