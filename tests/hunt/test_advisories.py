@@ -8,6 +8,9 @@ from pathlib import Path
 
 import pytest
 from markdown_it import MarkdownIt
+from tests.hunt.test_opening import PLAN as OPENING_PLAN
+from tests.hunt.test_opening import hunt, place
+from tests.hunt.test_outcomes import PASSED
 
 from planc.hunt.advisories import Advisory, accepted_advisory, advisory_of
 from planc.hunt.base_scenario_loader import load_base_scenarios
@@ -270,6 +273,20 @@ def test_it_is_a_promise_if_the_plan_has_it_too(node, is_promised):
     trial = episode(load(plan=PLAN.replace("  invariant", own)), "restarts", "web")
     violation = TrialViolation("", "", *statements("expect not app1.killed"))
     assert (name_of(trial, violation) is None) == is_promised
+
+
+@pytest.mark.parametrize("top", ["", 'allow stop-needs-sigkill "why"'])
+def test_a_slow_stop_does_not_hide_the_loss_that_follows_it(top):
+    killed = TrialViolation("killed", "", *statements("expect not app1.killed"))
+
+    def rule(trial):
+        if trial.episode is None or place(trial) != "web restarts":
+            return PASSED
+        is_checked = any("killed" in each for each in trial.episode.after)
+        return TrialResult("failed", (killed if is_checked else LOST,))
+
+    stats, _, _ = hunt(rule, 4, plan=OPENING_PLAN.replace("service api", f"{top}\nservice api"))
+    assert [each.violation.text for each in stats.gate_failures] == [LOST.text]
 
 
 # --- the two choices ------------------------------------------------------------------------------

@@ -16,9 +16,10 @@ from planc.hunt.base_scenario import BaseScenario, LibraryUse
 from planc.hunt.corpus_progress import Progress, trial_key
 from planc.hunt.opening import distinct_loads, episodes
 from planc.hunt.opening_matrix import Cell, Matrix
-from planc.hunt.opening_rounds import Outcome, Round
+from planc.hunt.opening_rounds import PASSES, Outcome, Round
 from planc.hunt.shared_clusters import is_repeatable
 from planc.hunt.statement_filter import is_cross_service_check
+from planc.hunt.trade_offs import unjudged_rest, without_accepted_checks
 from planc.hunt.trial import Trial
 from planc.hunt.trial_generator import TrialGenerator, with_more_load
 from planc.hunt.trial_result import UNFINISHED, TrialResult
@@ -30,7 +31,6 @@ _MAX_ROUNDS = 60
 _MIN_ROUNDS = 3
 """Fewer episodes are not worth the start of another cluster."""
 _ATTEMPTS = 2
-_PASSES = (Outcome.PASSED, Outcome.NO_EFFECT, Outcome.INDETERMINATE, Outcome.NO_TARGET)
 
 
 class EpisodeQueue:
@@ -53,7 +53,7 @@ class EpisodeQueue:
         self._lock = threading.Lock()
         for base in (_using_its_plan(_without_idle_waits(e)) for e in distinct_loads(bases)):
             random = Random(f"{seed}/opening/{base.location}")
-            fixed = episodes(base, generator.unsupported, backend)
+            fixed = map(without_accepted_checks, episodes(base, generator.unsupported, backend))
             self._add(
                 [Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode]
             )
@@ -132,7 +132,9 @@ class EpisodeQueue:
         has_not_started = result.verdict in ("error", "skipped") and not result.fault_count
         is_over = result.verdict in (*UNFINISHED, "passed") or result.is_aborted or has_not_started
         if result.violations:
-            batch[min(result.failed_round, len(batch) - 1)].result = Round(Outcome.FAILED)
+            failed = batch[min(result.failed_round, len(batch) - 1)]
+            failed.result = Round(Outcome.FAILED)
+            self._repeat_without_added_check(failed, result)
         elif not is_over and (stopped := _stopped_at(batch, result.rounds)) is not None:
             stopped.result = Round(Outcome.INCONCLUSIVE)
         reached = (at for at, e in enumerate(batch) if e.result.outcome is not Outcome.NOT_TRIED)
@@ -140,7 +142,7 @@ class EpisodeQueue:
         self._measure(begun, result)
         for cell in begun:
             if (outcome := cell.result.outcome) is not Outcome.NOT_TRIED:
-                self._progress.record(self._keys[cell], passed=outcome in _PASSES)
+                self._progress.record(self._keys[cell], passed=outcome in PASSES)
         trial = _joined(begun)
         if is_over:
             return trial
@@ -149,6 +151,14 @@ class EpisodeQueue:
         free = self._clusters - sum(not e[0].episode.is_late for e in self._waiting + self._active)
         self._waiting[:0] = _deal(rest, free)
         return None if is_repeated and not result.violations else trial
+
+    def _repeat_without_added_check(self, failed: Cell, result: TrialResult) -> None:
+        if (rest := unjudged_rest(failed.trial, result)) is None or rest.episode is None:
+            return
+        cell = Cell(rest, rest.episode)
+        self._keys[cell] = f"{self._keys[failed]} without its added check"
+        self.matrix.cells.append(cell)
+        self._waiting.append([cell])
 
     def _drop(self, batch: Batch, kind: str) -> bool:
         """Continue without a kind of fault that the backend lacks. Return whether there is one."""

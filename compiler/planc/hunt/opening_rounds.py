@@ -35,6 +35,10 @@ class Outcome(Enum):
     NO_TARGET = "-"
 
 
+PASSES = (Outcome.PASSED, Outcome.NO_EFFECT, Outcome.INDETERMINATE, Outcome.NO_TARGET)
+"""The outcomes of a round whose checks have all held."""
+
+
 @dataclass(frozen=True)
 class Round:
     outcome: Outcome

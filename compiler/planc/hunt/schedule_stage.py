@@ -9,6 +9,7 @@ from dataclasses import replace
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failover_measurement import Failover
 from planc.hunt.failure_triage import Triage
+from planc.hunt.opening_rounds import PASSES
 from planc.hunt.parameter_variation import ParameterRange
 from planc.hunt.schedule_order import ScheduleOrder
 from planc.hunt.shared_clusters import until_last_fault
@@ -69,10 +70,8 @@ class ScheduleStage:
             return trial, result
         if result.violations:
             trial = until_last_fault(trial, result)
-        verdict = "passed" if result.violations else result.verdict
-        earlier = TrialResult(verdict, reason=result.reason, is_overloaded=result.is_overloaded)
-        for _ in trial.earlier:
-            runner.record(trial, earlier, RunPurpose.SCHEDULE)
+        for index in range(len(trial.earlier)):
+            runner.record(trial, _of_earlier_schedule(result, index), RunPurpose.SCHEDULE)
         if result.verdict != "interrupted" and not any(e.is_runaway for e in result.violations):
             runner.budget.record(result.seconds / (1 + len(trial.earlier)))
         return trial, runner.record_schedule(trial, result)
@@ -95,6 +94,15 @@ class ScheduleStage:
         if result.verdict == "interrupted":
             self._runner.unresolved.add(result.verdict, trial, result.reason)
         return result.failover
+
+
+def _of_earlier_schedule(result: TrialResult, index: int) -> TrialResult:
+    """Return the result of a schedule that another one followed in the same cluster."""
+    if not result.violations:
+        return TrialResult(result.verdict, reason=result.reason, is_overloaded=result.is_overloaded)
+    if any(each.outcome in PASSES for each in result.rounds[index : index + 1]):
+        return TrialResult("passed")
+    return TrialResult("interrupted", reason="a failure ended its cluster before its last check")
 
 
 def _unsupported_kind(trial: Trial, result: TrialResult) -> str:
