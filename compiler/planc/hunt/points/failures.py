@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import NamedTuple, Protocol
 
 from planc.hunt.advisories import advisory_of
+from planc.hunt.failure_signature import symptom_of
 from planc.hunt.points.cases import Case, Recipe
 from planc.hunt.points.coverage import HUNT_ENDED, describe_trial
 from planc.hunt.points.job import Job, Task
@@ -155,8 +156,7 @@ class Failures:
         if result.has_missed_fault:
             failed.reason += ", although a fault of the trial was not injected"
         symptoms = {
-            (trial.base.services, each.key, each.symptom, failed.is_excused)
-            for each in result.violations
+            (trial.base.services, symptom_of(each), failed.is_excused) for each in result.violations
         }
         with self._lock:
             is_new = not symptoms <= self._symptoms

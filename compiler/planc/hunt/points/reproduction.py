@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from planc.hunt.failure_signature import is_outage, symptom_of
 from planc.hunt.lost_files import fewest
 from planc.hunt.points.cases import Age, Case, Recipe
 from planc.hunt.points.scenario_parts import is_readiness
 from planc.hunt.statement_filter import is_cross_service_check, is_history_check
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import UNFINISHED, TrialResult, TrialViolation
-from planc.runner.violation_classification import SAFETY
 from planc_runtime.results.failure_points import Phase
 
 Run = Callable[[Trial], TrialResult]
@@ -95,9 +95,10 @@ class Reproduction:
 
     def _is_wanted(self, violation: TrialViolation) -> bool:
         """An outage shows in whichever check comes first, but none may stand in for lost data."""
-        wanted = self._wanted
-        is_of_data = wanted is not None and wanted.check is not None and wanted.concern == SAFETY
-        return wanted is None or not is_of_data or violation.shows(wanted)
+        if (wanted := self._wanted) is None or symptom_of(wanted) == symptom_of(violation):
+            return True
+        # A shared cluster notices an outage with checks of its own, which no plan has.
+        return is_outage(violation) and (is_outage(wanted) or wanted.check is None)
 
 
 def lacks_load(trial: Trial, failed: TrialResult, run: Run) -> bool:
