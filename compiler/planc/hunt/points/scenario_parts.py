@@ -121,7 +121,8 @@ class ScenarioParts:
         for step in base.steps[base.target_index + 1 :]:
             if not isinstance(step, Load) and self._applies(step):
                 adapted = self._for_any_workload(step)
-                yield from (adapted,) if self._applies(adapted) else ()
+                if self._applies(adapted):
+                    yield adapted
 
     def _applies(self, step: n.Node) -> bool:
         """A measure depends on the load, and an action such as an upgrade cannot be repeated."""
@@ -183,8 +184,8 @@ class ScenarioParts:
             if senders and not any(each in sent for each in senders):
                 continue
             if selection.workload is None or any(each in sent for each in others):
-                is_kept = selection.workload is None or selection.workload.id in named
-                yield from [check] if is_kept else ()
+                if selection.workload is None or selection.workload.id in named:
+                    yield check
             else:
                 general = self.parse([_without_workload(self._text(check), selection.workload)])
                 yield from filter(self._applies, general)

@@ -2,9 +2,9 @@
 
 trial_loop          runs the plan's `repeat` once for each trace and each trial
 load_tracer         traces the plan's whole load instead; explorer is the base of both
-point_probe         traces an operation or a start, and injects a fault at one of its steps
+point_probe         traces an operation or a start, and executes the `TrialStep`s of a trial
 point_selection     traces -> points
 load_selection      traces of the whole load -> points
-trial_planning      points -> trials
+trial_planning      points -> trials, breadth first
 quick_checks        ends a check as soon as it holds, also for schedules that share a cluster
 """
