@@ -58,16 +58,16 @@ def repeat_with_full_waits(trials: Sequence[PointTrial]) -> None:
         each.has_full_waits = True
 
 
-def withdraw_passes(job: Job, batch: Sequence[int]) -> None:
+def withdraw_passes(job: Job, batch: Sequence[int], result: TrialResult) -> None:
     """Handle the trials of a cluster that ended before its checks had taken their whole bounds.
 
-    They run again after the others. If that cluster ends early too, they stay uncovered.
+    They run again after the others. If that cluster fails too, they stay uncovered.
     """
     for index in batch:
         trial = job.known.trials[index]
         if trial.outcome is not TrialOutcome.PASSED or trial.has_full_waits:
             continue
-        if index in job.unverified:
+        if index in job.unverified and result.violations:
             trial.outcome = TrialOutcome.SKIPPED
             trial.reason = "two of its clusters ended before the last checks"
         else:

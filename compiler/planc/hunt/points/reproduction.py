@@ -94,7 +94,7 @@ class Reproduction:
         return None
 
     def _is_wanted(self, violation: TrialViolation) -> bool:
-        """An outage shows in whichever check comes first, but none may stand in for lost data."""
+        """An outage shows in whichever check comes first, but it is never a form of lost data."""
         if (wanted := self._wanted) is None or symptom_of(wanted) == symptom_of(violation):
             return True
         # A shared cluster notices an outage with checks of its own, which no plan has.

@@ -133,7 +133,7 @@ class PointsStage:
             job.has_baseline |= returned.is_verified or bool(returned.batch)
             is_complete = returned.is_verified and not result.violations
             if returned.has_open_checks and not is_complete:
-                withdraw_passes(job, returned.batch)
+                withdraw_passes(job, returned.batch, result)
             self._earlier.rank(job.subject, job.known)
 
     # --- trials with a cluster of their own -------------------------------------------------------
