@@ -178,6 +178,7 @@ class _EpisodeBuilder:
                     self._length(fault),
                     (self._statement(kind, fault, target),),
                     nodes_down=size * (kind in DOWN_KINDS),
+                    chained=fault.is_chained,
                 )
         return None
 

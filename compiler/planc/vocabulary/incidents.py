@@ -40,6 +40,8 @@ class IncidentFault:
     outlasts_load: bool = False
     outlasts_timeout: bool = False
     """Whether it is extended beyond the timeout of the workloads."""
+    is_chained: bool = False
+    """Whether it keeps its distance from the chained fault before it, which may have begun late."""
     is_optional: bool = False
     """Whether the incident is still worth trying if the fault model lacks this fault."""
 
@@ -165,9 +167,9 @@ def _at_work(kinds: tuple[str, ...], length: int, trip: int = 2) -> tuple[Incide
     at = _BACKLOG + (trip - 1) * 2 * _DELAY + _INTO_TRIP
     return (
         IncidentFault(("slow",), at + length + _BACKLOG, delay=_DELAY, is_optional=True),
-        IncidentFault(_STALLED, _BACKLOG, is_optional=True),
+        IncidentFault(_STALLED, _BACKLOG, is_chained=True, is_optional=True),
         IncidentFault(_STALLED, at, hits_rivals=True, is_optional=True),
-        IncidentFault(kinds, length, at),
+        IncidentFault(kinds, length, at, is_chained=True),
     )
 
 

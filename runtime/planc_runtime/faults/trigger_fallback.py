@@ -40,7 +40,7 @@ class TriggerFallback:
         if (named := fault.trigger) is None:
             return
         steps: list[AtStep | None] = [*_neighbours(fault.kind, named, seen)]
-        # The body of a scenario creates its statements anew in each run.
+        # The body of a scenario creates new statements in each run.
         self.neighbours = {k: v for k, v in self.neighbours.items() if k.location != fault.location}
         self.neighbours[fault] = [None] if has_started and not seen else steps
 
