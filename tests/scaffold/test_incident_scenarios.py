@@ -167,7 +167,7 @@ def test_a_hunt_keeps_the_set_up_the_login_and_each_check_once(tmp_path: Path) -
     assert "auth once call account.log_in()" in text
     assert text.count("wait until call account.sign_up()") == 1
     assert text.index("account.sign_up() on") < text.index("run creations")
-    assert text.count("together {") == 1
+    assert "in-rounds" in text, "the tag watches the checks side by side, as their `together` did"
     assert "planc/incidents" not in text
 
 

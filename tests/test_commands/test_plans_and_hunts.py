@@ -64,7 +64,7 @@ def test_a_check_after_the_load_gets_a_baseline_and_follows_each_round():
     ("results", "text"),
     [
         ([UNUSABLE], "cannot pass twice"),
-        ([FAILED, FAILED, FAILED, UNUSABLE], "cannot pass twice"),
+        ([FAILED, FAILED, UNUSABLE], "cannot pass twice"),
         ([FAILED], "may be flaky"),
     ],
 )

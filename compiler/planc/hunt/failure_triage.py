@@ -226,9 +226,12 @@ class Triage:
         self, failure: Failure, own: Scenario | None = None
     ) -> tuple[FindingFile, Scenario] | None:
         """Return another scenario of this hunt that has the symptom and the cause of a failure."""
+        # A scenario that has just been shrunk is worth more than one that waits for that.
+        is_shrunk = own is not None and own.state is State.QUEUED
         candidates = (
             (file, each)
             for file, each in self._ledger.scenarios()
+            if not (is_shrunk and each.state is State.QUEUED)
             if each is not own and each.signature.covers(failure.signature)
             if file.advisory is None or failure.advisory is not None
         )
@@ -253,10 +256,8 @@ class Triage:
         self._queue_remainder(failure, earlier.kinds)
         # `planc run` fails once a known bug is fixed. Any other file may be the regression test of
         # a fixed bug, and a file without a signature may fail in another way.
-        is_excused = earlier.known_bug(failure) or (
-            earlier.is_advisory and failure.signature.cause.place
-        )
-        if is_excused and earlier.signature is not None:
+        is_same_advisory = earlier.is_advisory and failure.signature.cause.place
+        if earlier.signature is not None and (earlier.known_bug(failure) or is_same_advisory):
             return
         key = earlier, failure.symptom
         if key not in self._rechecks:
@@ -320,10 +321,8 @@ class Triage:
             self._ledger.remove(scenario, why)
             return
         # A control may have reduced it to a cause that is on record.
-        has_changed = (failure.signature, failure.advisory) != (
-            original.signature,
-            original.advisory,
-        )
+        has_changed = failure.signature != original.signature
+        has_changed |= failure.advisory != original.advisory
         if has_changed and (reason := self._explain(failure, scenario.episodes, scenario)):
             self._ledger.remove(scenario, reason)
         else:

@@ -1,5 +1,6 @@
 """Failure points of a plan whose only check is the `expect` of a flow."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -30,7 +31,7 @@ def test_the_lost_work_of_an_interrupted_flow_is_a_regression_test(planc):
     done = planc(*HUNT, "--first", "--plant", "forgets")
 
     assert done.status == 1, done.out
-    [finding] = map(str, Path("plans").glob("*_despite_*.plan"))
+    [finding] = re.findall(r"(?m)^found (\S+): ", done.out)
     assert "whose work was accepted" in planc("run", finding, "--plant", "forgets").out
     assert planc("run", finding).status == 0
 
