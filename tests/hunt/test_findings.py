@@ -182,6 +182,14 @@ def test_an_outage_is_one_symptom_and_absorbs_no_lost_data() -> None:
     assert (loss.violation, hunt.stats.duplicates, len(files())) == (hunt.lost, 1, 2)
 
 
+def test_a_node_that_exits_and_does_not_start_is_one_finding() -> None:
+    hunt = Hunt()
+    not_started = TrialViolation("the nodes start after the fault", "no", concern="liveness")
+    hunt.submit(hunt.point("wal"), not_started, EXIT)
+
+    assert [each.violation for each in hunt.stats.findings] == [EXIT]
+
+
 def test_a_late_failure_is_named_after_its_round_and_confirmed_with_it() -> None:
     hunt = Hunt(lambda e, _: failing(hunt.lost) if e.schedule else PASSED)
     rounds = (Round(Outcome.FAILED), Round(Outcome.NOT_TRIED))

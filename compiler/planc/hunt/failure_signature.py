@@ -95,6 +95,10 @@ def is_outage(violation: TrialViolation) -> bool:
     """Return whether a violation says that a service does not answer, and nothing about data."""
     if violation.kind is ResultKind.NOT_SERVING or is_exit(violation):
         return True
+    if violation.check is None:
+        # The implicit check that the nodes start after a fault has no kind of its own.
+        is_plain = violation.kind is ResultKind.CHECK and not violation.symptom
+        return is_plain and violation.concern == "liveness"
     if not isinstance(check := violation.check, n.Eventually):
         return False
     # The condition of an `eventually` with the plain kind could not be evaluated.
