@@ -212,6 +212,12 @@ def test_removing_the_tag_is_weaker(tmp_path: Path) -> None:
     assert [e.verdict for e in changes(tmp_path, (TAG + CRASHED, TAG, ""))] == [Verdict.WEAKER]
 
 
+def test_a_fallback_of_triggers_is_weaker(tmp_path: Path) -> None:
+    edit = (TAG + CRASHED, TAG, "tags serves-again, neighbouring-steps\n")
+
+    assert [each.verdict for each in changes(tmp_path, edit)] == [Verdict.WEAKER]
+
+
 @pytest.mark.parametrize("edit", STRENGTHENING)
 def test_an_edit_that_adds_no_exemption_stays_stronger(edit: Edit, tmp_path: Path) -> None:
     assert {each.verdict for each in changes(tmp_path, edit)} == {Verdict.STRONGER}
