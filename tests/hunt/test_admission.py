@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import threading
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -139,23 +140,22 @@ SLOWED = TrialResult("inconclusive", is_overloaded=True)
 
 
 @pytest.mark.parametrize(
-    ("load", "results", "verdict"),
+    ("results", "verdict"),
     [
-        (0.5, [PASSED], "passed"),
-        (0.5, [LATE], "failed"),
-        (0.5, [SLOWED, LATE], "failed"),
-        (1.0, [PASSED, LOST], "failed"),
-        (1.0, [PASSED, PASSED], "passed"),
-        (1.0, [LOST], "failed"),
-        (1.0, [LATE, LATE], "failed"),
-        (1.0, [LATE, PASSED], "inconclusive"),
-        (1.0, [PASSED, TrialResult(NOT_STARTED)], "inconclusive"),
+        ([PASSED], "passed"),
+        ([LATE], "failed"),
+        ([SLOWED, PASSED], "passed"),
+        ([SLOWED, LATE], "failed"),
+        ([replace(LOST, is_overloaded=True)], "failed"),
+        ([replace(LATE, is_overloaded=True), LATE], "failed"),
+        ([replace(LATE, is_overloaded=True), PASSED], "inconclusive"),
+        ([SLOWED, TrialResult(NOT_STARTED)], "inconclusive"),
     ],
 )
-def test_saturation_neither_causes_nor_hides_a_failure(
-    load: float, results: list[TrialResult], verdict: str
+def test_only_an_observed_overload_excuses_a_failure_and_never_a_loss(
+    results: list[TrialResult], verdict: str
 ) -> None:
-    host, pending = Host(cpu=0.0, other=load), list(results)
+    host, pending = Host(cpu=0.0, other=1.0), list(results)
     admission = Admission(host.read, by_load=False)
 
     def start() -> TrialResult:
@@ -169,6 +169,7 @@ def test_saturation_neither_causes_nor_hides_a_failure(
     result = admission.run(start, lambda: False, alone=False)
     assert (result.verdict, pending) == (verdict, [])
     assert bool(result.violations) == (verdict == "failed")
+    assert result.is_overloaded == (verdict == "inconclusive")
 
 
 @pytest.mark.only_on("Linux")

@@ -29,9 +29,6 @@ _WINDOW = 2.0
 _MAX_BUSY, _MAX_BUSY_BESIDE_ALONE = 0.75, 0.35
 """The share of the CPUs in use above which no further run starts. The load of one run says little
 about that of the next, because a cluster's start takes far more than its waits."""
-_SATURATED = 0.95
-_MAX_SATURATED_SHARE = 0.25
-"""The share of a run's readings in which the CPUs may be saturated."""
 _RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
 """The number of runs, or their length, after which an overloaded host gets one more at once."""
 _MEMORY_RESERVE = 256 << 20
@@ -58,14 +55,8 @@ class Slot:
     peak: int = 1
     """The largest number of runs that executed at once during this one."""
     readings: int = 0
-    saturated_readings: int = 0
     is_overloaded: bool = False
     """Whether the run has observed that a lack of CPU time may explain its result."""
-
-    @property
-    def saturated(self) -> bool:
-        """True if the host had no idle time during a large part of the run."""
-        return self.saturated_readings > _MAX_SATURATED_SHARE * self.readings
 
 
 class Admission:
@@ -110,20 +101,18 @@ class Admission:
         *,
         alone: bool,
         may_repeat: bool = True,
-        trusts_pass: bool = False,
         priority: Priority = Priority.NORMAL,
     ) -> TrialResult:
-        """Execute a run in its turn. Repeat it alone if other runs may have changed its result."""
+        """Execute a run in its turn. Repeat it alone if the others may have made it fail."""
         with self.slot(alone=alone, cancelled=cancelled, priority=priority) as slot:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
             slot.is_overloaded = result.is_overloaded
-        is_crowded = may_repeat and slot.peak > 1 and (slot.saturated or result.is_overloaded)
+        is_crowded = may_repeat and slot.peak > 1 and result.is_overloaded
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
-        is_certain |= trusts_pass and result.verdict == "passed"
-        if not is_crowded or is_certain or result.verdict in ("interrupted", "skipped"):
+        if not is_crowded or is_certain or result.verdict in ("passed", "interrupted", "skipped"):
             return result
         repeated = self.run(start, cancelled, alone=True, may_repeat=False)
         is_finished = repeated.verdict not in ("interrupted", NOT_STARTED)
@@ -131,7 +120,7 @@ class Admission:
             return repeated
         outcome = f"`{result.violations[0].text}` failed" if result.violations else "it ran"
         again = "it did not fail alone" if is_finished else "there was no time to repeat it alone"
-        reason = f"{outcome} while other runs saturated the host, and {again}"
+        reason = f"{outcome} while other runs overloaded the host, and {again}"
         return replace(result, verdict="inconclusive", violations=(), reason=reason)
 
     def sample(self) -> None:
@@ -145,15 +134,13 @@ class Admission:
                 self._readings.popleft()
             for slot in self._running:
                 slot.readings += 1
-                slot.saturated_readings += _busy_share(last, now) >= _SATURATED
 
     def _wait(self, slot: Slot, cancelled: Callable[[], bool]) -> bool:
         with self._changed:
             self._waiting.append(slot)
             # Replays go first, or each would wait for a whole round of new schedules.
-            self._waiting.sort(
-                key=lambda e: (min(e.priority, Priority.POINTS), not e.alone, e.priority)
-            )
+            # The later stages have their shares of the workers, so they need no order here.
+            self._waiting.sort(key=lambda e: (min(e.priority, Priority.POINTS), not e.alone))
         while not cancelled():
             with self._changed:
                 if self._waiting[0] is slot or self._is_entitled(slot):

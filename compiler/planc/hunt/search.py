@@ -135,7 +135,7 @@ class Search:
             Stage(points.step_reduction, 0.1),
             Stage(points.step, 0.5),
             # The number of a random schedule must not depend on when the long incidents end.
-            Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.25),
+            Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
             Stage(self._step_schedule, 0.1),
         ]
 

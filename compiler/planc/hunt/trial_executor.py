@@ -203,8 +203,6 @@ class LocalTrialExecutor:
             alone=is_replay and trial.script is None and episode is None,
             may_repeat=trial.exploration is None and episode is None,
             priority=_priority(trial),
-            # Repeating the rounds of a shared cluster alone would stop the hunt for a minute.
-            trusts_pass=trial.script is not None or bool(trial.earlier and not is_replay),
         )
 
     def _execute(

@@ -29,8 +29,9 @@ _CRASH_FIRST = ("crash", "cut", "lose_unsynced", "fill_disk", "fail_fsync")
 """A crash loses the message too, and it stops between a destructive step and its repair."""
 _POWER_CUT_FIRST = ("lose_unsynced", "crash", "fail_fsync", "fill_disk")
 """A power cut includes a crash, and has most to lose before a sync and after the last step."""
-_FULL_DISK_FIRST = ("fill_disk", "lose_unsynced", "crash")
-"""A full disk keeps the write from happening too, and runs the code that handles the error."""
+_FULL_DISK_FIRST = ("fill_disk", "crash", "lose_unsynced")
+"""A full disk keeps the write from happening too, and runs the code that handles the error.
+A power cut would undo the earlier writes, and so hide the half-written file that a crash leaves."""
 
 
 def plan_trials(
