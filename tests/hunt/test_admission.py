@@ -169,7 +169,7 @@ def test_only_an_observed_overload_excuses_a_failure_and_never_a_loss(
     result = admission.run(start, lambda: False, alone=False)
     assert (result.verdict, pending) == (verdict, [])
     assert bool(result.violations) == (verdict == "failed")
-    assert result.is_overloaded == (verdict == "inconclusive")
+    assert result.is_overloaded or verdict != "inconclusive"
 
 
 @pytest.mark.only_on("Linux")

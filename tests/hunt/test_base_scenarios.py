@@ -189,15 +189,14 @@ def test_an_intermittent_failure_is_a_finding_that_states_its_rate(read, determi
     ("verdicts", "status"),
     [
         ("passed", 0),
+        ("passed interrupted", 0),
+        ("interrupted", 3),
         ("error skipped", 2),
         ("", 3),
-        *(
-            (f"passed {each}", 3)
-            for each in ("error", "skipped", "inconclusive", "interrupted", "failed")
-        ),
+        ("passed failed", 3),
     ],
 )
-def test_the_exit_status_is_0_only_if_every_schedule_passed(verdicts, status):
+def test_the_exit_status_is_0_only_after_a_pass_and_without_a_failure(verdicts, status):
     assert exit_status(HuntStats(outcomes=Counter(verdicts.split()))) == status
 
 

@@ -19,6 +19,7 @@ from planc.hunt.stages import Dispatcher, Stage
 from planc.hunt.stats import HuntStats
 from planc.hunt.trial_generator import TrialGenerator
 from planc.hunt.trial_result import TrialResult, TrialViolation
+from planc.hunt.unclaimed_faults import scheduled_unclaimed
 from planc.project.project import Project
 
 PASS, FAIL, OPEN = Round(Outcome.PASSED), Round(Outcome.FAILED), Round(Outcome.NOT_TRIED)
@@ -83,12 +84,13 @@ def test_an_idle_worker_stays_for_the_work_that_another_creates():
     assert (later, together.broken) == ([], False)
 
 
-def queue(progress=None, clusters=1, plan=PLAN):
+def queue(progress=None, clusters=0, plan=PLAN):
     Path("plans/p.plan").write_text(plan.replace("TOLERATES", ""))
     bases = load_base_scenarios(Project.find(), ["plans/p.plan"], "local")
     generator = TrialGenerator(None, (), lambda _: None, False)
     episodes = EpisodeQueue(bases, generator, 1, "local", progress or Progress())
-    episodes.spread(clusters)
+    if clusters:
+        episodes.spread(clusters)
     return episodes
 
 
@@ -102,11 +104,22 @@ def places(cells):
 
 
 def test_the_first_episodes_each_start_a_cluster():
-    whole, spread = places(take(queue())), queue(clusters=4)
-    batches = [places(each) for each in iter(lambda: take(spread), None)]
+    whole, spread = take(queue()), queue(clusters=4)
+    batches = [*iter(lambda: take(spread), None)]
 
-    assert [each[0] for each in batches] == whole[:4]
-    assert sorted(place for each in batches for place in each) == sorted(whole)
+    assert places(each[0] for each in batches[:4]) == places(whole[:4])
+    assert sorted(places(cell for each in batches for cell in each)) == sorted(places(whole))
+    assert [set(unclaimed(each)) for each in batches] == [{False}] * 4 + [{True}]
+    assert unclaimed(whole) == sorted(unclaimed(whole))
+
+
+def unclaimed(cells):
+    return [bool(scheduled_unclaimed(each.trial)) for each in cells]
+
+
+def test_a_hang_belongs_to_the_round_in_which_it_happened():
+    result = TrialResult("interrupted", rounds=(PASS, OPEN, OPEN)).as_hang("no result")
+    assert (result.verdict, result.failed_round) == ("failed", 2)
 
 
 def test_an_episode_whose_late_check_was_cut_off_runs_again():
@@ -131,16 +144,21 @@ def short_hunt(rounds, target=LOCAL, verdict="interrupted", plan=PLAN):
 
 
 def test_short_hunts_continue_where_the_last_ended_and_then_repeat_the_oldest():
-    whole = places(short_hunt((PASS, PASS, OPEN)))
+    first = short_hunt((PASS, PASS, OPEN))
+    whole = claimed(first)
     second = short_hunt((PASS,) * (len(whole) - 2))
-    assert places(second) == whole[2:] + whole[:2]
-    assert [each.passed_earlier for each in second[-3:]] == [False, True, True]
+    assert claimed(second) == whole[2:] + whole[:2]
+    assert places(each for each in second if each.passed_earlier) == whole[:2]
 
     third = short_hunt((PASS, FAIL), verdict="failed")
-    assert places(third) == whole
+    assert claimed(third) == whole
     fourth = short_hunt(())
-    assert (places(fourth)[0], fourth[0].passed_earlier) == (whole[1], False)
-    assert places(fourth)[-1] == whole[0]
+    assert (claimed(fourth)[0], fourth[0].passed_earlier) == (whole[1], False)
+    assert claimed(fourth)[-1] == whole[0]
+
+
+def claimed(cells):
+    return places(each for each in cells if not scheduled_unclaimed(each.trial))
 
 
 @pytest.mark.parametrize(

@@ -23,6 +23,7 @@ from planc.hunt.trade_offs import unjudged_rest, without_accepted_checks
 from planc.hunt.trial import Trial
 from planc.hunt.trial_generator import TrialGenerator, with_more_load
 from planc.hunt.trial_result import UNFINISHED, TrialResult
+from planc.hunt.unclaimed_faults import scheduled_unclaimed
 from planc.syntax import nodes as n
 
 Batch = list[Cell]
@@ -72,6 +73,8 @@ class EpisodeQueue:
                 cell.result = Round(Outcome.ACCEPTED)
         cells = sorted(_untried(cells), key=self._turn_of)
         shared = [e for e in cells if is_repeatable(e.trial.base) and not e.episode.is_late]
+        # Late damage from an unclaimed fault must not count as a broken promise.
+        shared.sort(key=_is_unclaimed)
         self._waiting += (
             shared[at : at + _MAX_ROUNDS] for at in range(0, len(shared), _MAX_ROUNDS)
         )
@@ -83,10 +86,21 @@ class EpisodeQueue:
         return self._progress.last_passed(self._keys[cell]), is_stock
 
     def spread(self, clusters: int) -> None:
-        """Divide the opening among some clusters that run at once."""
+        """Divide the opening among some clusters that run at once.
+
+        The unclaimed faults get others, so that none of them can excuse an earlier fault's damage.
+        """
         self._clusters = clusters
+        claimed = [[e for e in batch if not _is_unclaimed(e)] for batch in self._waiting]
+        unclaimed = [[e for e in batch if _is_unclaimed(e)] for batch in self._waiting]
         each_gets = clusters // max(self.clusters_needed, 1)
-        self._waiting = [part for each in self._waiting for part in _deal(each, each_gets)]
+        parts = [part for each in claimed for part in _deal(each, each_gets)]
+        parts += filter(None, unclaimed)
+        self._waiting = sorted(parts, key=lambda batch: self._turn_of(batch[0]))
+
+    def has(self, is_wanted: Callable[[Cell], bool]) -> bool:
+        with self._lock:
+            return any(is_wanted(each[0]) for each in self._waiting)
 
     @property
     def clusters_needed(self) -> int:
@@ -124,6 +138,11 @@ class EpisodeQueue:
             if result.verdict in UNFINISHED and batch[0].episode.is_late:
                 return None
             return self._record(batch, result)
+
+    def resume_later(self, batch: Batch) -> None:
+        """Queue what an interrupted run has left untried."""
+        with self._lock:
+            self._waiting[:0] = _deal(_untried(batch), 1)
 
     def _record(self, batch: Batch, result: TrialResult) -> Trial | None:
         for cell, done in zip(batch, result.rounds, strict=False):
@@ -182,7 +201,7 @@ class EpisodeQueue:
         if not (undecided and may_help) or any(each.attempts >= _ATTEMPTS for each in undecided):
             return False
         for cell in undecided:
-            cell.result = Round(Outcome.NOT_TRIED)
+            cell.result, cell.passed_earlier = Round(Outcome.NOT_TRIED), False
             if result.is_vacuous and not cell.trial.base.is_counted:
                 cell.trial = with_more_load(cell.trial)
         self._waiting.append(undecided)
@@ -196,6 +215,10 @@ class EpisodeQueue:
 
 def _untried(cells: Batch) -> Batch:
     return [each for each in cells if each.result.outcome is Outcome.NOT_TRIED]
+
+
+def _is_unclaimed(cell: Cell) -> bool:
+    return bool(scheduled_unclaimed(cell.trial))
 
 
 def _stopped_at(batch: Batch, rounds: Sequence[Round]) -> Cell | None:

@@ -10,7 +10,7 @@ from planc.hunt.opening_matrix import Cell
 from planc.hunt.schedule_stage import ScheduleStage
 from planc.hunt.stats import RunPurpose
 from planc.hunt.trial import Trial
-from planc.hunt.trial_result import NOT_STARTED, TrialResult
+from planc.hunt.trial_result import NOT_STARTED, UNFINISHED, TrialResult
 from planc.hunt.trial_runner import TrialRunner
 
 _USUAL_WINDOW = 6.0
@@ -45,6 +45,9 @@ class OpeningStage:
 
     def _run_next(self, is_wanted: Callable[[Cell], bool]) -> bool:
         runner, schedules = self._runner, self._schedules
+        # A calibration holds the lock for its whole run.
+        if not self._queue.has(is_wanted):
+            return False
         with schedules.lock:
             is_spent = schedules.order.generated == runner.budget.schedules
             if is_spent or not runner.may_search():
@@ -57,6 +60,9 @@ class OpeningStage:
         with schedules.lock:
             if (reached := self._queue.finish(batch, result)) is None:
                 schedules.order.count_opening(-1)
+        if result.verdict in UNFINISHED and runner.is_satisfied:
+            # The finding of `--first` may still be withdrawn.
+            self._queue.resume_later(batch)
         if reached is None:
             self._record_replaced(trial, result)
         elif result.verdict != NOT_STARTED and (result.violations or not runner.is_satisfied):

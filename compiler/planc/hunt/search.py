@@ -108,7 +108,9 @@ class Search:
     ) -> HuntStats:
         """Search until the budget is spent or the executor is stopped."""
         self._runner.first_only = first_only
-        self._episodes.spread(self._opening_clusters(workers))
+        if not self._runner.budget.is_reproducible:
+            limit = workers if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
+            self._episodes.spread(min(quota(_OPENING_SHARE, workers), limit))
         dispatcher = Dispatcher(self._stages(workers), workers)
         with ThreadPoolExecutor(workers, "worker") as pool:
             pending = {pool.submit(dispatcher.work) for _ in range(workers)}
@@ -138,12 +140,6 @@ class Search:
             Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
             Stage(self._step_schedule, 0.1),
         ]
-
-    def _opening_clusters(self, workers: int) -> int:
-        if self._runner.budget.is_reproducible:
-            return 1
-        limit = workers if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
-        return min(quota(_OPENING_SHARE, workers), limit)
 
     def _step_schedule(self) -> bool:
         # Shrinking a random schedule would keep the opening from its clusters.

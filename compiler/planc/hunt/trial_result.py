@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
 from planc.hunt.failover_measurement import Failover, measure_failover
@@ -15,7 +15,6 @@ from planc.hunt.opening_rounds import (
     Outcome,
     Round,
     is_in_rounds,
-    is_proven,
     read_rounds,
     undecided_in_rounds,
 )
@@ -78,16 +77,13 @@ class TrialViolation:
     """The node that has exited, or that does not answer, if the violation is of that kind."""
     is_unwatched: bool = False
     """Whether it is a missed deadline of which nobody knows if the condition came true later."""
+    is_hang: bool = False
+    """Whether the run's process stopped responding, so that each replay would take as long."""
 
     @property
     def key(self) -> ViolationKey:
         """Identifies the same check in other trials, in which it is on another line."""
         return self.check or self.text
-
-    def shows(self, other: TrialViolation) -> bool:
-        """Return whether both are the same failure. An outage fails whichever check ends first."""
-        is_outage = {self.kind, other.kind} == {ResultKind.NOT_SERVING, ResultKind.MISSED_DEADLINE}
-        return is_outage or self.key == other.key
 
     @property
     def is_runaway(self) -> bool:
@@ -135,8 +131,6 @@ class TrialResult:
     """The records of the faults of a failed trial, or of one with a script."""
     exits: tuple[ExitSummary, ...] = field(default=(), compare=False)
     """The exits of a failed trial that planc did not request, also those that the plan allows."""
-    unproven_faults: tuple[FaultSummary, ...] = field(default=(), compare=False)
-    """The faults that were skipped, indeterminate or without an effect."""
     has_only_idle_faults: bool = False
     """Whether every check held, although no fault is known to have been applied."""
     fault_count: int = 0
@@ -162,6 +156,15 @@ class TrialResult:
         """The index of the episode to which a failure is attributed."""
         outcomes = [each.outcome for each in self.rounds]
         return outcomes.index(Outcome.FAILED) if Outcome.FAILED in outcomes else len(outcomes)
+
+    def as_hang(self, measured: str) -> TrialResult:
+        """Return an interrupted run as a failure in the last round that had begun."""
+        hang = TrialViolation(
+            RUN_ENDS, measured, None, "liveness", kind=ResultKind.RUNAWAY, is_hang=True
+        )
+        is_open = bool(self.rounds) and self.rounds[-1].outcome is Outcome.NOT_TRIED
+        rounds = (*self.rounds[:-1], Round(Outcome.FAILED)) if is_open else self.rounds
+        return replace(self, verdict="failed", violations=(hang,), rounds=rounds)
 
     def reproduced(self, violation: TrialViolation) -> TrialViolation | None:
         """Return this trial's occurrence of a violation, if it has one with the same symptom."""
@@ -228,7 +231,6 @@ def read_trial_result(
         rolled_back=tuple(e for fault in summary.faults if violations for e in fault.rolled_back),
         faults=tuple(summary.faults) if violations or trial.script else (),
         exits=tuple(summary.exits) if violations else (),
-        unproven_faults=tuple(each for each in summary.faults if not is_proven(each)),
         has_only_idle_faults=bool(summary.faults)
         and outcome.verdict == "inconclusive"
         and not (undecided or doubts or any(e.hold == "installed" for e in summary.faults)),

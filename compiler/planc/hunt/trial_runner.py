@@ -16,13 +16,9 @@ from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import TrialExecutor
 from planc.hunt.trial_result import (
     NOT_STARTED,
-    RUN_ENDS,
     TrialResult,
-    TrialViolation,
-    ViolationKey,
 )
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
-from planc_vocabulary.result_kinds import ResultKind
 
 _MAX_CONSECUTIVE_ERRORS = 5
 """A base scenario is excluded after this many consecutive errors or skips."""
@@ -44,7 +40,6 @@ class TrialRunner:
         self._is_cancelled = False
         self._lock = threading.Lock()
         self._consecutive_errors: Counter[str] = Counter()
-        self._failed_checks: set[tuple[frozenset[str], ViolationKey]] = set()
 
     @property
     def is_satisfied(self) -> bool:
@@ -105,27 +100,17 @@ class TrialRunner:
             self.stats.abort_reason = result.reason.partition("\n")[0]
         if result.verdict == "interrupted" and is_silent:
             measured = f"its process was stopped after {limit:.0f} s without a result"
-            hung = TrialViolation(RUN_ENDS, measured, None, "liveness", kind=ResultKind.RUNAWAY)
-            result = TrialResult("failed", (hung,))
+            result = result.as_hang(measured)
         elif result.verdict == "interrupted":
             cause = "an interrupt" if self._executor.stops else "the end of the hunt"
             result = replace(result, reason=f"{cause} ended it after {seconds:.1f} s")
         return replace(result, seconds=seconds)
 
-    def record(
-        self, trial: Trial, result: TrialResult, purpose: RunPurpose
-    ) -> tuple[TrialViolation, ...]:
-        """Count a run, and return its violations of checks that had not failed before."""
-        services = trial.base.services
+    def record(self, trial: Trial, result: TrialResult, purpose: RunPurpose) -> None:
         with self._lock:
             if result.verdict != NOT_STARTED:
                 self.stats.record(result, purpose, trial)
             self.stats.excluded.update((f"the test {name}", why) for name, why in result.left_out)
-            new = tuple(
-                e for e in result.violations if (services, e.key) not in self._failed_checks
-            )
-            self._failed_checks.update((services, each.key) for each in new)
-        return new
 
     def record_schedule(self, trial: Trial, result: TrialResult) -> TrialResult:
         """Count a schedule, and keep it with its logs unless it has passed."""
