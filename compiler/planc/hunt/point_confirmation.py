@@ -15,8 +15,7 @@ class PointConfirmation(Confirmation):
     control_runs = 1
 
     def _confirm(self) -> Iterator[str]:
-        # Only the run of a script records its faults. That of a shared cluster has another text.
-        is_reproduced = bool(self.failure.result.faults)
+        is_reproduced = not self.failure.result.is_of_trial_loop
         yield from self._control_with_other_triggers()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()

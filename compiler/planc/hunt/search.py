@@ -14,7 +14,6 @@ from planc.hunt.failure_triage import FindingObserver, Triage
 from planc.hunt.finding_store import REPLAY_FILE, FindingStore
 from planc.hunt.opening_stage import OpeningStage
 from planc.hunt.parameter_variation import ParameterRange
-from planc.hunt.points.coverage import HUNT_ENDED
 from planc.hunt.points.stage import PointsStage
 from planc.hunt.points.subjects import subjects_of
 from planc.hunt.points.turns import PointsTurns
@@ -97,7 +96,7 @@ class Search:
         if obstacle := why_without_steps(backend):
             self._points.give_up(obstacle)
         elif budget.schedules and budget.schedules <= self._episodes.clusters_needed:
-            self._points.give_up(HUNT_ENDED)
+            self._points.give_up(None)
 
     def run(
         self,

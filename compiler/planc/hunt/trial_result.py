@@ -140,6 +140,8 @@ class TrialResult:
     """The run's logs and history. The next run of the same worker replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
     """What a run that explores failure points has added to those of its trial."""
+    is_of_trial_loop: bool = field(default=False, compare=False)
+    """Whether trials at failure points shared its cluster, so that no plan has run as written."""
     kept: Path | None = field(default=None, compare=False)
     """A copy of `folder` that outlasts the hunt."""
     rounds: tuple[Round, ...] = ()

@@ -6,16 +6,21 @@ import shutil
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from planc.hunt.base_scenario_loader import load_base_scenarios
+from planc.hunt.corpus_progress import Progress
 from planc.hunt.exit_rule import exit_status
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.points.coverage import PointCoverage, overall_statement
+from planc.hunt.points.earlier_hunts import EarlierHunts
 from planc.hunt.points.outcomes import why_no_pass
 from planc.hunt.points.reports import write_reports
+from planc.hunt.points.reproduction import Reproduction
+from planc.hunt.points.subjects import subjects_of
 from planc.hunt.search import Part, Search
 from planc.hunt.stats import HuntStats
 from planc.hunt.time_budget import Budget
@@ -23,6 +28,8 @@ from planc.hunt.trial import Trial
 from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc.project.project import Project
+from planc_runtime.engine.points.trial_loop import TrialLoop
+from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.failure_points import (
     Assignment,
@@ -33,6 +40,7 @@ from planc_runtime.results.failure_points import (
 )
 from planc_runtime.results.failure_points import TrialOutcome as Outcome
 from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.result_kinds import DUPLICATED, LOST, ResultKind
 
 PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))
 LABELS = ("a", "b", "c")
@@ -111,6 +119,104 @@ def test_a_failure_that_only_a_shortened_wait_causes_is_no_finding() -> None:
     executor.shortens_waits = True
     stats = hunt(executor, Part.POINTS)
     assert (outcomes(stats), exit_status(stats)) == (["passed"] * 3, 0)
+
+
+class Rewriting(Executor):
+    """`rewrite` gets each trial with the result that it would have."""
+
+    shortens_waits = True
+
+    def __init__(self, rewrite: Callable[[Trial, TrialResult], TrialResult], *, fails: bool = True):
+        super().__init__(lambda batch: fails and not batch[-1].has_full_waits, lambda _: False)
+        self.rewrite = rewrite
+
+    def run(self, trial: Trial, finding: object, cancel: object) -> TrialResult:
+        return self.rewrite(trial, super().run(trial, finding, cancel))
+
+
+def failing_with(violation: TrialViolation) -> Rewriting:
+    return Rewriting(lambda _, e: replace(e, violations=(violation,)) if e.violations else e)
+
+
+@pytest.mark.parametrize(
+    ("violation", "status"),
+    [
+        (TrialViolation("no node ends", "no", kind=ResultKind.UNEXPECTED_EXIT), 1),
+        (TrialViolation("expect x", "no", symptom=DUPLICATED), 1),
+        (TrialViolation("expect x", "no", symptom=LOST), 0),
+    ],
+)
+def test_a_shortened_wait_excuses_only_what_it_can_cause(violation: TrialViolation, status: int):
+    assert exit_status(hunt(failing_with(violation), Part.POINTS)) == status
+
+
+def test_a_failure_of_a_shared_cluster_is_not_said_to_have_failed_on_a_new_one() -> None:
+    fault = FaultSummary.model_construct(hold=InjectionStatus.INSTALLED, kind="crash", start=0.0)
+    executor = Rewriting(lambda _, e: replace(e, faults=(fault,)) if e.violations else e)
+    executor.shortens_waits = False
+    [finding] = hunt(executor, Part.POINTS).findings
+    assert "It failed as this scenario" not in finding.plan.text
+
+
+def test_a_suspicion_whose_repeat_is_cut_short_waits_for_another_run() -> None:
+    def rewrite(trial: Trial, result: TrialResult) -> TrialResult:
+        if trial.exploration is None:
+            return TrialResult("interrupted")
+        return (
+            replace(result, verdict="inconclusive", violations=()) if result.violations else result
+        )
+
+    executor = Rewriting(rewrite)
+    executor.fails = lambda batch: batch[-1].point == 1 and not batch[-1].has_full_waits
+    assert outcomes(hunt(executor, Part.POINTS)) == ["passed"] * 3
+
+
+@pytest.mark.parametrize(("restarts", "is_proof"), [(4, True), (0, False)])
+def test_a_crash_loop_after_the_fault_of_a_trial_is_a_violation(restarts: int, is_proof: bool):
+    loop = Mock(_state=Mock(batch=[0], has_shortened_wait=True))
+    loop._probe.node.return_value = Mock(restarting=True, restarts=Mock(attempts=restarts))
+    with pytest.raises(StepFailed), TrialLoop._reporting_crash_loop(loop, "db"):
+        raise StepFailed("it is not ready")
+    assert loop._recorder.record_expectation.called is is_proof
+    assert loop._state.has_shortened_wait is not is_proof
+
+
+def test_a_subject_goes_on_after_an_unfinished_run() -> None:
+    first = [TrialResult("interrupted")]
+    stats = hunt(Rewriting(lambda _, e: first.pop() if first else e, fails=False), Part.POINTS)
+    assert all(each.is_complete for each in stats.points)
+
+
+def test_a_plain_restart_that_fails_in_a_trial_of_the_first_start_is_a_finding() -> None:
+    fault = FaultSummary.model_construct(hold=InjectionStatus.INSTALLED, kind="crash", start=0.0)
+
+    def rewrite(trial: Trial, result: TrialResult) -> TrialResult:
+        if (known := result.exploration) is None:
+            return replace(FAILED, faults=(fault, fault)) if trial.schedule else result
+        if known.assignment.is_first_start:
+            known.points = [Point(node="db", verb="writes", label="a")]
+            known.trials = [crash(0).model_copy(update={"is_alone": True})]
+        return result
+
+    stats = hunt(Rewriting(rewrite, fails=False), Part.POINTS)
+    [finding] = stats.findings
+    assert (exit_status(stats), 'writes "a"' in finding.plan.text) == (1, False)
+
+
+def test_an_outage_is_no_form_of_an_exception_in_the_plan() -> None:
+    search = Reproduction(pytest.fail, pytest.fail)
+    search._wanted = TrialViolation("python check", "raised", kind=ResultKind.USER_CODE)
+    assert not search._is_wanted(TrialViolation("serves", "no", kind=ResultKind.NOT_SERVING))
+
+
+def test_a_corpus_gets_no_pass_that_a_worker_may_still_withdraw() -> None:
+    subject, *_ = subjects_of(load_base_scenarios(Project.find(), ["plans/shop.plan"]), ())
+    points, trials = [Point(node="db", verb="writes", label="a")], [crash(0, Outcome.PASSED)]
+    known = Exploration.model_construct(points=points, trials=trials)
+    held, free = Progress(), Progress()
+    EarlierHunts(held).record(subject, known, trials)
+    EarlierHunts(free).record(subject, known, ())
+    assert [sum(each.results.values()) for each in (held, free)] == [1, 2]
 
 
 def test_a_finding_keeps_only_the_earlier_faults_that_it_needs() -> None:

@@ -41,8 +41,8 @@ class PointCoverage:
 
     name: str
     exploration: Exploration | None = None
-    obstacle: str = HUNT_ENDED
-    """Why the subject is not traced, or why trials remain."""
+    obstacle: str | None = None
+    """What has kept the subject from its trace or its trials, other than the end of the hunt."""
     omitted_checks: list[str] = field(default_factory=list)
     has_checks: bool = True
     """False if the trials can only show that the nodes run."""
@@ -66,7 +66,7 @@ class PointCoverage:
     @property
     def is_cut_short(self) -> bool:
         has_rest = not self.is_traced or self.count(TrialOutcome.NOT_TRIED) > self.passed_earlier
-        return has_rest and self.obstacle == HUNT_ENDED
+        return has_rest and self.obstacle is None
 
     def trials_at(self, point: int) -> list[PointTrial]:
         return [each for each in self.trials if each.point == point]
@@ -138,7 +138,7 @@ class PointCoverage:
             return
         doubtful = (each for each in self.trials if each.outcome is TrialOutcome.INCONCLUSIVE)
         yield from (f"{FAULT_NAMES[each.kind]} ({each.undecided})" for each in doubtful)
-        if self.obstacle != HUNT_ENDED:
+        if self.obstacle is not None:
             yield self.obstacle
         if known.points and not self.has_checks:
             yield "its effects"
@@ -180,7 +180,7 @@ class PointCoverage:
 
     def totals(self) -> str:
         if not self.is_traced:
-            return f"not traced: {self.obstacle}"
+            return f"not traced: {self.obstacle or HUNT_ENDED}"
         if not self.points and self.exploration and self.exploration.assignment.is_load:
             return "no points besides those of single operations"
         if not self.points:
@@ -227,7 +227,7 @@ class PointCoverage:
             case TrialOutcome.ACCEPTED:
                 return "a plan accepts its failures"
             case TrialOutcome.NOT_TRIED:
-                return self.obstacle
+                return self.obstacle or HUNT_ENDED
             case TrialOutcome.NOT_REACHED:
                 return "the step was traced, but did not come again"
             case TrialOutcome.SKIPPED:

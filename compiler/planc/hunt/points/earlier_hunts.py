@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from planc.hunt.corpus_progress import Progress, trial_key
 from planc.hunt.points.subjects import PointSubject
 from planc_runtime.results.failure_points import Exploration, PointTrial, TrialOutcome
@@ -30,12 +32,16 @@ class EarlierHunts:
             if not trial.is_urgent:
                 trial.rank = trial.rank._replace(last_hunt=max(passed, undecided))
 
-    def record(self, subject: PointSubject, known: Exploration) -> None:
+    def record(self, subject: PointSubject, known: Exploration, held: Iterable[PointTrial]) -> None:
+        """Record all trials but those `held` by a worker, which may still withdraw their passes."""
+        pending = set(map(id, held))
         self._progress.record(_key(subject), passed=True)
         # Only a plain power cut leads to the partial ones, so it is done when they are.
         cuts = (each for each in known.untried if each.kind == "lose_unsynced")
         open_cuts = {(each.point, each.moment) for each in cuts if not each.has_passed_earlier}
         for trial in known.trials:
+            if id(trial) in pending:
+                continue
             if trial.outcome not in (TrialOutcome.PASSED, TrialOutcome.FAILED, *_WITHOUT_VERDICT):
                 continue
             is_plain_cut = trial.kind == "lose_unsynced" and not (trial.partial or trial.files)

@@ -16,18 +16,35 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
-from planc.hunt.advisories import advisory_of
-from planc.hunt.failure_signature import symptom_of
+from planc.hunt.failure_signature import is_exit, is_outage, symptom_of
 from planc.hunt.points.cases import Case, Recipe
 from planc.hunt.points.coverage import HUNT_ENDED, describe_trial
 from planc.hunt.points.job import Job, Task
 from planc.hunt.points.outcomes import describe, record_failure, repeat_with_full_waits
-from planc.hunt.points.reproduction import Reproduced, Reproduction, Run, lacks_load, whole_batch
+from planc.hunt.points.reproduction import (
+    Reproduced,
+    Reproduction,
+    Run,
+    is_advisory,
+    lacks_load,
+    whole_batch,
+)
+from planc.hunt.statement_filter import is_history_check
 from planc.hunt.trial import Trial
-from planc.hunt.trial_result import TrialResult
+from planc.hunt.trial_result import TrialResult, TrialViolation
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
+from planc.runner.violation_classification import SAFETY
+from planc.syntax import nodes as n
+from planc.vocabulary.expectations import NO_LOST_WRITES
 from planc_runtime.results.failure_points import Exploration, TrialOutcome, Undecided
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.final_read_properties import (
+    NEED_DRAIN,
+    NEED_FINAL_READS,
+    NEED_FINAL_READS_OF_EACH_NODE,
+)
+from planc_vocabulary.result_kinds import DUPLICATED, LATE, LOST, ResultKind
+
+_READ_AT_END = NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE | NEED_DRAIN | {NO_LOST_WRITES}
 
 
 class Submit(Protocol):
@@ -100,7 +117,11 @@ class Failures:
         batch, last = [Case(known.points[each.point], each) for each in trials], trials[-1]
         recipe = whole_batch(batch, returned.rounds)
         whole = task.scripts.single(recipe, known, task.seed)
-        is_proof = bool(result.violations) and not returned.has_shortened_wait
+        proofs = result.violations
+        if returned.has_shortened_wait:
+            proofs = tuple(filter(_is_independent_of_waits, proofs))
+        if is_proof := bool(proofs):
+            result = replace(result, violations=proofs)
         # The restart that made the data old may be unclaimed, and yet have no part in the failure.
         if is_proof and not (last.is_claimed and job.subject.has_unclaimed_restart):
             self._accept(task, Reproduced(recipe, whole, result), batch)
@@ -114,7 +135,11 @@ class Failures:
                 return
             why = f"and {HUNT_ENDED}" if search.is_cut_short else "but not on a new cluster"
             reason = f"{describe(result)} once, {why}"
-            last.record_undecided(Undecided.NOT_REPEATED, reason)
+            if search.is_cut_short and not any(map(_concerns_safety, result.violations)):
+                # Any of its trials may be the cause, so none of them keeps its pass.
+                repeat_with_full_waits(trials)
+            else:
+                last.record_undecided(Undecided.NOT_REPEATED, reason)
             reason = f"{describe_trial(last, batch[-1].point)}: {reason}"
             self._unresolved.add("unconfirmed", whole, reason, kept.folder)
         if not (last.has_full_waits or search.is_cut_short):
@@ -131,19 +156,21 @@ class Failures:
                 self._accept(task, failure._replace(result=result))
 
     def _fails_after_any_start(self, task: Task, failure: Reproduced) -> bool:
-        """The recovery's subject reports a failure that needs no fault in the first start."""
-        _, trial, result = failure
-        assert trial.script is not None
+        """Report a failure that needs no fault in the first start as that of a plain restart."""
+        recipe, trial, result = failure
         # A failure before the second restart is that of the start itself.
         if not any(each.hold == "installed" for each in result.faults[1:]):
             return False
-        plain = self._replay(replace(trial, script=trial.script._replace(at_start=())))
+        restart = task.scripts.without_first_fault(trial, recipe.case.trial.target)
+        plain = self._replay(restart)
         # An operation that never works must not be blamed on the start.
         is_unproven = result.violations[0].kind is ResultKind.NOT_SERVING and bool(plain.doubts)
+        reason = f"after a plain restart, {describe(plain)}"
         if fails := bool(plain.violations) or is_unproven:
-            task.job.block(f"after a plain restart, {describe(plain)}")
+            task.job.block(reason)
         if plain.violations:
-            task.job.coverage.restart_failure = task.job.coverage.obstacle
+            task.job.coverage.restart_failure = reason
+            self._submit(restart, self._with_logs(restart, plain), is_schedule=False, confirm=True)
         return fails
 
     # --- a failure is certain ---------------------------------------------------------------------
@@ -173,7 +200,7 @@ class Failures:
 
     def _record(self, job: Job, failure: Reproduced) -> None:
         failed = failure.recipe.case.trial
-        failed.is_excused = _is_advisory(failure.trial, failure.result)
+        failed.is_excused = is_advisory(failure.trial, failure.result)
         record_failure(failed, job.known, failure.result)
 
     def _with_logs(self, trial: Trial, result: TrialResult) -> TrialResult:
@@ -228,8 +255,23 @@ class Failures:
             yield Reproduction(plan, run)
 
 
-def _is_advisory(trial: Trial, result: TrialResult) -> bool:
-    return all(advisory_of(trial, result, each) is not None for each in result.violations)
+def _is_independent_of_waits(violation: TrialViolation) -> bool:
+    """Return whether no longer wait could have undone a violation.
+
+    An item that the last reads miss, or on which replicas differ, may only have been on its way.
+    """
+    if is_exit(violation) or violation.symptom == DUPLICATED:
+        return True
+    check = violation.check
+    if not (isinstance(check, n.Expect) and is_history_check(check)):
+        return False
+    assert isinstance(check.expectation, n.ExpectHistory)
+    reads_at_end = check.expectation.property in _READ_AT_END
+    return not reads_at_end and violation.symptom not in (LOST, LATE)
+
+
+def _concerns_safety(violation: TrialViolation) -> bool:
+    return violation.concern == SAFETY and not is_outage(violation)
 
 
 @contextmanager

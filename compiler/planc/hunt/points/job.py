@@ -76,7 +76,7 @@ class Job:
             self.coverage.omitted_checks.append(failed.text)
         return True
 
-    def block(self, obstacle: str) -> None:
+    def block(self, obstacle: str | None) -> None:
         self.is_blocked, self.coverage.obstacle = True, obstacle
 
 

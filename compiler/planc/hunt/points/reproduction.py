@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from planc.hunt.advisories import advisory_of
 from planc.hunt.failure_signature import is_outage, symptom_of
 from planc.hunt.lost_files import fewest
 from planc.hunt.points.cases import Age, Case, Recipe
@@ -15,6 +16,7 @@ from planc.hunt.statement_filter import is_cross_service_check, is_history_check
 from planc.hunt.trial import Trial
 from planc.hunt.trial_result import UNFINISHED, TrialResult, TrialViolation
 from planc_runtime.results.failure_points import Phase
+from planc_vocabulary.result_kinds import ResultKind
 
 Run = Callable[[Trial], TrialResult]
 
@@ -32,6 +34,7 @@ class Reproduction:
         self._passed: set[Recipe] = set()
         self._runs_left = math.inf
         self._wanted: TrialViolation | None = None
+        self._needs_finding = False
         self.is_cut_short = False
 
     def find(self, batch: Sequence[Case], rounds: int) -> Reproduced | None:
@@ -44,6 +47,7 @@ class Reproduction:
         `batch` has the trials of its cluster, unless that was a new one.
         """
         self._runs_left, self._wanted = max_runs, failure.result.violations[0]
+        self._needs_finding = not is_advisory(failure.trial, failure.result)
         found = self._first_failure(_suspects(batch)) if batch else None
         return self._simplify(found or failure)
 
@@ -86,7 +90,10 @@ class Reproduction:
             return None
         self._runs_left -= 1
         result = self._run(trial := self._plan(recipe))
-        has_failed = any(map(self._is_wanted, result.violations)) and not result.has_missed_fault
+        wanted = [each for each in result.violations if self._is_wanted(each)]
+        if self._needs_finding:
+            wanted = [each for each in wanted if advisory_of(trial, result, each) is None]
+        has_failed = bool(wanted) and not result.has_missed_fault
         if has_failed and not lacks_load(trial, result, self._run):
             return Reproduced(recipe, trial, result)
         self._passed.add(recipe)
@@ -97,8 +104,13 @@ class Reproduction:
         """An outage shows in whichever check comes first, but it is never a form of lost data."""
         if (wanted := self._wanted) is None or symptom_of(wanted) == symptom_of(violation):
             return True
-        # A shared cluster notices an outage with checks of its own, which no plan has.
-        return is_outage(violation) and (is_outage(wanted) or wanted.check is None)
+        # A shared cluster may notice an outage by its flows, before any check of the plan does.
+        has_stalled = wanted.kind is ResultKind.FLOWS_STOPPED
+        return is_outage(violation) and (is_outage(wanted) or has_stalled)
+
+
+def is_advisory(trial: Trial, result: TrialResult) -> bool:
+    return all(advisory_of(trial, result, each) is not None for each in result.violations)
 
 
 def lacks_load(trial: Trial, failed: TrialResult, run: Run) -> bool:

@@ -120,6 +120,19 @@ class Scripts:
         first, *others = (self._single(each, known, seed) for each in recipes)
         return replace(first, alternatives=tuple(others))
 
+    def without_first_fault(self, trial: Trial, node: str) -> Trial:
+        """Return a trial of the first start with only its later restart, which gets the blame."""
+        assert trial.script is not None
+        faults = [each for each in trial.script.after_load if isinstance(each, n.Fault)]
+        unclaimed = (e.kind for e in faults if e.kind in self._subject.unclaimed_at(node))
+        return replace(
+            trial,
+            script=trial.script._replace(at_start=()),
+            schedule=tuple(ScheduledFault(0, 0, (each,)) for each in faults) or trial.schedule,
+            extra_kind=next(unclaimed, ""),
+            alternatives=(),
+        )
+
     def _single(self, recipe: Recipe, known: Exploration, seed: int) -> Trial:
         case, parts = recipe.case, self.parts
         node, script = case.trial.target, self._statements(case, known)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from random import Random
 
 from planc.hunt.corpus_progress import Progress
@@ -57,7 +58,8 @@ class PointsStage:
         self.queue = TaskQueue(jobs)
         self.coverage = [each.coverage for each in jobs]
 
-    def give_up(self, obstacle: str) -> None:
+    def give_up(self, obstacle: str | None) -> None:
+        """Try nothing more. Without an obstacle, the reason is that the hunt is too short."""
         for job in self.queue.jobs:
             if not job.is_blocked:
                 job.block(obstacle)
@@ -70,7 +72,7 @@ class PointsStage:
             else:
                 share = seconds / (self.queue.rivals_of(task) + 1)
                 self._loop(task, min(max(share, min(seconds, _SHORTEST_RUN)), _LONGEST_RUN))
-            self._update_corpus(task.job)
+            self._update_corpus(task.job, finished=task)
         except BaseException:
             task.job.is_blocked = True
             raise
@@ -83,11 +85,12 @@ class PointsStage:
             self._update_corpus(job)
         return job is not None
 
-    def _update_corpus(self, job: Job) -> None:
+    def _update_corpus(self, job: Job, finished: Task | None = None) -> None:
         if job.has_baseline:
             with self.queue.lock:
                 self._earlier.rank(job.subject, job.known)
-                self._earlier.record(job.subject, job.known)
+                held = (e for task in job.tasks if task is not finished for e in task.trials)
+                self._earlier.record(job.subject, job.known, held)
 
     # --- traces, and trials that share a cluster --------------------------------------------------
 
@@ -97,11 +100,14 @@ class PointsStage:
         # The order of the trials then depends on the corpus, which the run does not know.
         only_traces = self._earlier.have_traced(job.subject)
         trial = task.scripts.loop(self._copy_for(task), seconds, task.seed, only_traces=only_traces)
-        result = self._run(trial)
+        result = replace(self._run(trial), is_of_trial_loop=True)
         if (returned := result.exploration) is not None:
             assert trial.exploration is not None
             self._learn(task, trial.exploration, returned, result)
-        if result.verdict in UNFINISHED or result.is_aborted:
+        # The trials of an unfinished run wait, because `--first` may let the search resume.
+        if result.verdict in UNFINISHED:
+            return
+        if result.is_aborted:
             job.is_blocked = True
         elif returned is None:
             job.block(first_line(result.reason))
@@ -145,7 +151,9 @@ class PointsStage:
         result = self._run(trial := task.scripts.single(recipe, known, task.seed))
         if result.violations:
             self._failures.examine_alone(task, Reproduced(recipe, trial, result))
-        elif result.verdict in UNFINISHED or result.is_aborted:
+        elif result.verdict in UNFINISHED:
+            return
+        elif result.is_aborted:
             job.is_blocked = True
         elif result.has_missed_fault:
             known.record_miss(attempt)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -22,9 +22,12 @@ from planc_runtime.engine.points.point_probe import Activity, PointProbe
 from planc_runtime.engine.points.point_selection import Trace, is_part_of_start, select_points
 from planc_runtime.engine.points.quick_checks import HeldCheck, may_fail_later
 from planc_runtime.engine.state.operation_log import FIRST_ID
+from planc_runtime.engine.statements.interpreter import NODES_START
 from planc_runtime.engine.statements.run_block import Block
+from planc_runtime.engine.verdicts.crash_loops import LOOP
+from planc_runtime.errors import StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFault
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.sourcemap import PlanLine
@@ -212,7 +215,27 @@ class TrialLoop(Explorer):
         await asyncio.sleep(self._settle + _RETRY_PAUSE * trial.misses)
         point, timeout = state.points[trial.point], _MIN_STEP_TIMEOUT + 3 * state.last_step_delay
         steps = steps_of(trial, point, state.assignment)
-        await self._probe.perform(steps, activity, point, trial, timeout, on_reached)
+        with self._reporting_crash_loop(trial.target):
+            await self._probe.perform(steps, activity, point, trial, timeout, on_reached)
+
+    @contextmanager
+    def _reporting_crash_loop(self, target: str) -> Iterator[None]:
+        """A node that is slow to get ready is only a suspicion. One that keeps exiting is proof.
+
+        Only the target counts, because other nodes may exit for as long as it is slow.
+        """
+        try:
+            yield
+        except StepFailed as error:
+            node = self._probe.node(target)
+            exits = node.restarts.attempts + 1 if node and node.restarting else 0
+            if self._state.batch and exits >= LOOP:
+                # The node has had its whole deadline, whichever waits were shortened before.
+                self._state.has_shortened_wait = False
+                self._state.write(self._path)
+                verdict = Verdict(Result.FAILED, error.message)
+                self._recorder.record_expectation(None, NODES_START, verdict, Concern.LIVENESS)
+            raise
 
     async def _restart_again(self) -> None:
         """Give each node's last trial the second restart, which the next gave to the others."""
@@ -221,7 +244,8 @@ class TrialLoop(Explorer):
         hit = {state.trials[e].target for e in state.batch if needs_second_restart(state.trials[e])}
         for name in sorted(hit & {e.node for e in state.points if not e.verb.is_message}):
             if node := self._probe.node(name):
-                await self._probe.restart(restart_kind(state.assignment.faults[name]), node)
+                with self._reporting_crash_loop(name):
+                    await self._probe.restart(restart_kind(state.assignment.faults[name]), node)
 
     async def _learn_idle_steps(self, activity: Activity) -> None:
         self._idle = await self._probe.idle_steps()
