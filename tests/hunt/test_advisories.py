@@ -211,6 +211,17 @@ def test_a_node_that_cannot_start_after_its_own_crash_is_a_finding():
     assert name_of(trial, EXIT, crash, fault("isolate", "app1", 1, 3), exits=exits)
 
 
+@pytest.mark.parametrize("kind", ["slow", "drop"])
+def test_a_slow_link_is_no_outage(kind):
+    faults = fault(kind, "app1", 0.5, 4), fault("crash", "app1")
+    assert name_of(episode(load(), ALONE), EXIT, *faults, exits=(exited(2, 2.2),)) is None
+
+
+def test_a_node_that_exits_again_after_the_outage_is_a_finding():
+    faults, exits = (*AWAY, fault("start", "app1", 5.5, 5.5)), (exited(1.6, 2), exited(5.5, 6))
+    assert name_of(episode(load(), ALONE), EXIT, *faults, exits=exits) is None
+
+
 def test_a_lost_message_counts_as_an_outage_only_at_a_step_of_the_start():
     base, cut = load(), 'cut connections of db1 before app1 sends "*"'
     faults, exits = (fault("crash", "app1"), fault("cut", "db1", 2.5, 2.5)), (exited(2, 2.6),)
@@ -229,7 +240,9 @@ def test_only_the_checks_that_wait_for_the_node_belong_to_its_exit():
     found = {
         NOT_READY: True,
         replace(hung, node="app1"): True,
-        replace(LOST, check=appears): True,
+        replace(LOST, check=appears, has_only_missing_items=True): True,
+        replace(hung, check=appears, node=""): True,
+        replace(LOST, check=appears): False,
         replace(LOST, check=appears, symptom="duplicated"): False,
         hung: False,
         LOST: False,

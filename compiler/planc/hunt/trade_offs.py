@@ -19,9 +19,13 @@ from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
 from planc_runtime.results.summary import ExitSummary, FaultSummary
 from planc_vocabulary.hunt_faults import DELAY_KINDS
-from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 
-_LINK_KINDS = (DELAY_KINDS - {"pause", "slow_disk"}) | {"cut_silently", "cut_mid_reply"}
+_LINK_KINDS = DELAY_KINDS - {"pause", "slow_disk", "slow", "drop"} | {
+    "cut_silently",
+    "cut_mid_reply",
+}
+"""The faults that break a link. A slow or lossy one keeps nobody from a dependency."""
 _OUTAGE_KINDS = _LINK_KINDS | {"pause", *DOWN_KINDS}
 _GIVING_UP = 5.0
 """The seconds after an outage in which an attempt to connect that began during it may time out."""
@@ -111,7 +115,7 @@ def _follows_from(
     if violation.check is not None and is_cross_service_check(violation.check):
         # Work waits while its worker is down. The opening starts the worker again, and so finds a
         # real loss.
-        return violation.symptom != DUPLICATED
+        return violation.has_only_missing_items or violation.kind is ResultKind.NOT_SERVING
     return violation.concern == "liveness"
 
 

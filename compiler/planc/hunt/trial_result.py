@@ -79,6 +79,8 @@ class TrialViolation:
     """Whether it is a missed deadline of which nobody knows if the condition came true later."""
     is_hang: bool = False
     """Whether the run's process stopped responding, so that each replay would take as long."""
+    has_only_missing_items: bool = False
+    """Whether it is an `appears` in which nothing is wrong except that items have not arrived."""
 
     @property
     def key(self) -> ViolationKey:
@@ -342,9 +344,15 @@ def _violations(
                 each.kind,
                 node=each.data.get(NODE, ""),
                 is_unwatched=UNWATCHED in each.data,
+                has_only_missing_items=_has_only_missing_items(each),
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))
+
+
+def _has_only_missing_items(failed: ExpectationSummary) -> bool:
+    counts = failed.data.get("violations")
+    return isinstance(counts, dict) and {kind for kind in counts if counts[kind]} == {"missing"}
 
 
 def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
