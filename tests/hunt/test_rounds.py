@@ -35,6 +35,10 @@ async def main(node):
     if known and "exits" in bugs:
         raise SystemExit(3)
 
+    if known and "fails_once" in bugs and not (mark := node.data / "failed").exists():
+        mark.touch()
+        raise SystemExit(3)
+
     def add(item):
         with items.open("a") as file:
             file.write(item + "\\n")
@@ -139,6 +143,19 @@ def test_the_last_round_is_watched_and_its_saved_plan_does_the_same(planc: Planc
     summary = only_summary()
     assert summary.verdict == "failed"
     assert [e.start for e in summary.faults] == pytest.approx([e.start for e in result.faults])
+
+
+@pytest.mark.parametrize(("bugs", "exits"), [("fails_once redelivers", 1), ("exits", 2)])
+def test_an_exit_under_a_fault_hides_no_later_failure(planc: Planc, bugs: str, exits: int) -> None:
+    outage = "pause other\n crash app for 100ms\n wait 1s\n resume other"
+    again = "when not app.running { start app }\n eventually within 5s ready(web)"
+    load = "tags in-rounds\n run traffic for 2s"
+    write(bugs, f"{load}\n {outage}\n {again}\n {ONCE} within 10s\n heal")
+    planc("run", "plans/p.plan")
+
+    summary = only_summary()
+    assert len(summary.exits) == exits
+    assert ("duplicated" in [each.symptom for each in summary.expectations]) == (exits == 1)
 
 
 def test_a_round_passes_only_when_its_bound_has_passed() -> None:

@@ -57,6 +57,9 @@ class RoundChecks(QuickChecks):
         if not isinstance(action, Heal) or action.target is not None:
             return await super().do(action)
         await self._judge_recovery()
+        if self._recorder.has_deferred_exit and not self._has_exited_node:
+            # The exit may be only an advisory, which must not hide a late duplicate.
+            await self.end_body()
         self._end_if_exited()
         if self._has_failed:
             return await super().do(action)
@@ -71,11 +74,15 @@ class RoundChecks(QuickChecks):
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
     ) -> None:
         location = marked(caller_location(), xfail)
-        if any(map(has_exited, self._recovery.healings.topology.nodes())):
+        if self._has_exited_node:
             self._end_if_exited()
         # What a node that is down has left undone is not lost.
         if not self._recorder.has_ended_early:
             await self._expect(location, expectation, window)
+
+    @property
+    def _has_exited_node(self) -> bool:
+        return any(map(has_exited, self._recovery.healings.topology.nodes()))
 
     def _end_if_exited(self) -> None:
         if self._recorder.has_deferred_exit:
