@@ -1,7 +1,7 @@
 """The runs of a scenario with the tag `neighbouring-steps`, which a hunt gives to its findings.
 
 A fix often removes the step that a trigger names. The scenario then runs again for each step that
-came instead, and passes unless one of those runs fails.
+came instead, and passes if each of them was tried and none of those runs fails.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def run_with_fallback(
         "steps; name one of them to save these runs"
         for each in missed
     ]
-    passed = None
+    passed, is_complete = None, len(attempts) <= _MAX_RUNS
     for attempt in attempts[:_MAX_RUNS]:
         summary, folder = run(attempt)
         wall += summary.wall
@@ -42,10 +42,16 @@ def run_with_fallback(
             passed = attempt
         elif summary.verdict is not _INCONCLUSIVE:
             break
+        elif not _is_only_without_effect(summary):
+            is_complete = False
     else:
         if omitted := len(attempts[_MAX_RUNS:]):
             remarks.append(f"not tried: {omitted} more of the neighbouring steps")
-        if passed is not None and summary.verdict is not _PASSED:
+        if not is_complete and summary.verdict is _PASSED:
+            # The bug may be at a step that was not tried, so the scenario as written decides.
+            summary, folder = run(TriggerFallback())
+            wall += summary.wall
+        elif is_complete and passed is not None and summary.verdict is not _PASSED:
             # A fault may not suit each step, and the folder must hold a run with the verdict.
             summary, folder = run(passed)
             wall += summary.wall
@@ -54,6 +60,13 @@ def run_with_fallback(
     with writing(folder):
         summary.write(folder)
     return summary, folder
+
+
+def _is_only_without_effect(summary: ScenarioSummary) -> bool:
+    """Return whether a step came and the checks held, but the fault does not suit that step."""
+    kinds = {each.kind for each in summary.reasons}
+    have_held = all(each.result == "passed" for each in summary.expectations)
+    return have_held and kinds == {ResultKind.FAULT_WITHOUT_EFFECT}
 
 
 def _attempts(first: TriggerFallback) -> Iterator[TriggerFallback]:

@@ -49,6 +49,8 @@ class ArmedFault:
     subjects: Sequence[FaultTarget]
     """The nodes whose steps it waits for."""
     triggers: list[ArmedTrigger] = field(default_factory=list)
+    label: str = ""
+    """The evaluated label of the step that it waits for."""
     task: asyncio.Task[None] | None = None
     has_fired: bool = False
     awaits_start: bool = False
@@ -96,6 +98,7 @@ class ArmedFaults:
         armed.awaits_start = not any(each.state in UP for each in subjects)
         self.all.append(armed)
         for trigger in triggers:
+            armed.label = trigger.pattern.label
             armed.triggers.append(await world.arm(trigger))
         armed.task = asyncio.create_task(self._run(armed, inject), name="trigger")
         return armed
@@ -163,7 +166,9 @@ class ArmedFaults:
                 self._miss(armed.fault, _never_came(armed))
                 if self.fallback is not None:
                     has_started = armed.awaits_start and any(e.state in UP for e in armed.subjects)
-                    self.fallback.note_miss(armed.fault, _seen(armed), has_started=has_started)
+                    self.fallback.note_miss(
+                        armed.fault, armed.label, _seen(armed), has_started=has_started
+                    )
         for result in results:
             if isinstance(result, Exception):
                 raise result

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from pathlib import PurePosixPath
 
 from planc_runtime.interfaces.io_steps import StepPattern
 from planc_runtime.plan.actions import AtStep, Fault
@@ -34,26 +35,45 @@ class TriggerFallback:
         return replace(fault, trigger=self.steps.get(fault.location, fault.trigger))
 
     def note_miss(
-        self, fault: Fault, seen: Mapping[StepPattern, int], *, has_started: bool
+        self, fault: Fault, label: str, seen: Mapping[StepPattern, int], *, has_started: bool
     ) -> None:
-        """`has_started` says that the node has started while the fault was armed."""
+        """`label` is the trigger's, and `has_started` says that the node has started meanwhile."""
         if (named := fault.trigger) is None:
             return
-        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, seen)]
+        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, label, seen)]
         # The body of a scenario creates new statements in each run.
         self.neighbours = {k: v for k, v in self.neighbours.items() if k.location != fault.location}
         self.neighbours[fault] = [None] if has_started and not seen else steps
 
 
-def _neighbours(kind: str, named: AtStep, seen: Mapping[StepPattern, int]) -> list[AtStep]:
+def _is_related(own: StepPattern, verb: Verb, label: str) -> bool:
+    """Return whether a step has the same verb, or a file such as `orders.new` for `orders`."""
+    if verb is own.verb or verb.is_message or own.verb.is_message:
+        return verb is own.verb
+    shorter, longer = sorted((_stem(own.label), _stem(label)), key=len)
+    return bool(shorter) and longer.startswith(shorter)
+
+
+def _stem(path: str) -> str:
+    return PurePosixPath(path).name.lstrip(".").partition(".")[0]
+
+
+def _neighbours(
+    kind: str, named: AtStep, own_label: str, seen: Mapping[StepPattern, int]
+) -> list[AtStep]:
     counts: Counter[tuple[Verb, str]] = Counter()
     for pattern, count in seen.items():
         counts[pattern.verb, pattern.label] += count
     requests = max((count for (verb, _), count in counts.items() if verb.is_message), default=0)
     if requests > _FEW:
+        own = StepPattern("", named.verb, own_label)
+        if any(own.matches("", verb, [label], "") for verb, label in counts):
+            # No fix has removed the step. A slower host only makes it less often.
+            return []
         # The load may have been too short for a compaction. Its routine steps prove nothing then.
         limit = max(_FEW, _RARE_SHARE * requests)
-        counts = Counter({step: count for step, count in counts.items() if count <= limit})
+        rare = (step for step, count in counts.items() if count <= limit)
+        counts = Counter({step: counts[step] for step in rare if _is_related(own, *step)})
     similar = [each for each in counts if each[0].is_message == named.verb.is_message]
     if not similar and requests <= _FEW:
         similar = [*counts]

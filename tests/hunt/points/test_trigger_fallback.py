@@ -8,6 +8,11 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Planc
 
+from planc_runtime.faults.trigger_fallback import TriggerFallback
+from planc_runtime.interfaces.io_steps import StepPattern
+from planc_runtime.plan.actions import AtStep, Fault
+from planc_vocabulary.io_steps import Moment, Verb
+
 pytestmark = pytest.mark.process
 TAG = "tags neighbouring-steps"
 ONE_ORDER = "run one {{\n crash db {step} for 50ms\n}}"
@@ -82,6 +87,37 @@ def test_the_routine_steps_of_a_load_do_not_replace_a_compaction_that_never_bega
 
     assert status == 3, out
     assert "fell back" not in out
+
+
+@pytest.mark.parametrize(
+    ("requests", "verb", "label", "falls_back"),
+    [
+        (100, Verb.WRITES, "data/orders", False),
+        (1, Verb.WRITES, "data/orders", True),
+        (100, Verb.SYNCS, "heartbeat", False),
+        (100, Verb.RENAMES, "orders.new", True),
+        (100, Verb.WRITES, "snapshot", True),
+    ],
+)
+def test_a_load_falls_back_only_on_another_related_step(requests, verb, label, falls_back) -> None:
+    fault = Fault("crash", trigger=AtStep(Moment.BEFORE, Verb.WRITES, "orders", occurrence=2))
+    seen = {StepPattern("db", Verb.ANSWERS, "GET /"): requests, StepPattern("db", verb, label): 1}
+    fallback = TriggerFallback()
+
+    fallback.note_miss(fault, "orders", seen, has_started=False)
+
+    assert bool(fallback.neighbours[fault]) == falls_back
+
+
+def test_steps_that_were_left_out_keep_it_inconclusive(run) -> None:
+    source, last = Path("plans/shop.py"), "orders.append(order)"
+    more = f"{last}; [write(node.data / name, 'x') for name in ('x', 'y', 'z')]"
+    source.write_text(source.read_text().replace(last, more))
+
+    status, out = run(ONE_ORDER, 'before it writes "orders"')
+
+    assert status == 3, out
+    assert "more of the neighbouring steps" in out
 
 
 def test_a_trigger_without_the_tag_stays_inconclusive(run) -> None:
