@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field, replace
 from random import Random
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.capability_checks import needed_by, require
@@ -77,7 +77,7 @@ class ArmedFaults:
         targets: Targets,
         context: Evaluator,
         rng: Random,
-        inject: Callable[[], Awaitable[Callable[[], Awaitable[None]]]],
+        inject: Callable[[], Coroutine[Any, Any, Callable[[], Awaitable[None]]]],
     ) -> ArmedFault | None:
         """Arm a fault, unless the same statement still waits for the same nodes. Raises Missing.
 
@@ -89,7 +89,8 @@ class ArmedFaults:
             require(AT_STEP, world)
         if not isinstance(world, WatchesSteps):
             raise NotSupported(world.name, "trigger a fault by a step")
-        subjects, triggers = targets.all, list[Trigger]()
+        subjects: Sequence[FaultTarget] = targets.all
+        triggers = list[Trigger]()
         if fault.trigger is not None:
             subjects, triggers = await _resolve(fault, targets, context, self._topology, rng)
         armed = ArmedFault(fault, targets.all, subjects)
@@ -104,10 +105,12 @@ class ArmedFaults:
         return armed
 
     async def _run(
-        self, armed: ArmedFault, inject: Callable[[], Awaitable[Callable[[], Awaitable[None]]]]
+        self,
+        armed: ArmedFault,
+        inject: Callable[[], Coroutine[Any, Any, Callable[[], Awaitable[None]]]],
     ) -> None:
         try:
-            injecting: Awaitable[Callable[[], Awaitable[None]]]
+            injecting: Coroutine[Any, Any, Callable[[], Awaitable[None]]]
             if armed.fault.trigger is not None:
                 injecting = _inject_at(await _first_step(armed.triggers), armed, inject)
             else:
@@ -211,7 +214,9 @@ async def _first_step(triggers: Sequence[ArmedTrigger]) -> IoStep:
 
 
 async def _inject_at(
-    step: IoStep, armed: ArmedFault, inject: Callable[[], Awaitable[Callable[[], Awaitable[None]]]]
+    step: IoStep,
+    armed: ArmedFault,
+    inject: Callable[[], Coroutine[Any, Any, Callable[[], Awaitable[None]]]],
 ) -> Callable[[], Awaitable[None]]:
     """Inject a fault while a node is held, and release the node."""
     kind = armed.fault.kind
