@@ -178,7 +178,6 @@ def test_the_round_that_failed_decides():
     assert name_of(replace(silent, earlier=(reset,)), LOST, rounds=first) is None
     both, result = replace(reset, earlier=(silent,)), TrialResult("failed", rounds=second)
     assert advisory_of(both, result, LOST) is None
-    assert advisory_of(both, result, LOST, needs_earlier=True)
 
 
 # --- trade-offs -----------------------------------------------------------------------------------

@@ -281,7 +281,7 @@ def test_a_known_bug_costs_no_run_and_hides_no_other_cause(marking) -> None:
     assert (known.known_bug, known.plan.path, hunt.runs) == ("BUG-7", str(path), [])
     assert not hunt.stats.gate_failures
 
-    hunt.submit(hunt.episode("crashes"), hunt.lost)
+    hunt.submit(hunt.schedule("pause"), hunt.lost)
     hunt.submit(hunt.episode("restarts"), replace(hunt.lost, symptom="duplicated"))
     other_cause, other_symptom = hunt.stats.gate_failures
     assert "The known bug plans/known.plan (BUG-7)" in other_cause.plan.text
@@ -391,19 +391,110 @@ def test_an_advisory_that_a_crash_repeats_is_a_finding_or_the_known_bug(is_known
     assert "hunt-advisory" not in finding.plan.text
 
 
-@pytest.mark.parametrize("needs_power_cut", [False, True])
-def test_a_failure_after_an_unclaimed_incident_is_a_finding_until_it_needs_that(
-    needs_power_cut: bool,
-) -> None:
-    needed = {"crash", "lose_unsynced" if needs_power_cut else "restart"}
-    hunt = Hunt(lambda e, _: failing(hunt.lost) if needed <= kinds_of(e) else PASSED)
+def test_a_finding_is_not_demoted_by_the_episodes_before_it() -> None:
+    hunt = Hunt(lambda e, _: failing(hunt.lost) if "lose_unsynced" in kinds_of(e) else PASSED)
     hunt.submit(hunt.episode("crashes", "restarts", "loses power"), hunt.lost)
-    assert hunt.stats.gate_failures
 
-    [entry] = hunt.finish()
+    assert [each.advisory for each in hunt.finish()] == [None]
 
-    assert (entry.advisory is not None) == needs_power_cut
-    assert ("lose unsynced" in entry.plan.text) == needs_power_cut
+
+def test_a_replay_that_rolls_files_back_does_not_demote_a_finding() -> None:
+    Path("plans/p.plan").write_text(PLAN.replace("nodes 5", "nodes 1"))
+    hunt = Hunt(lambda e, _: replace(failing(hunt.lost), faults=INJECTED) if e.schedule else PASSED)
+    intact = FaultSummary(name="power cut", kind="lose_unsynced", start=1, hold="installed")
+    hunt.triage.submit(hunt.episode("loses power"), replace(failing(hunt.lost), faults=(intact,)))
+
+    assert [each.advisory for each in hunt.finish()] == [None]
+
+
+def test_a_reduction_replaces_neither_a_finding_by_an_advisory_nor_user_code_by_an_outage() -> None:
+    hunt = Hunt()
+    hunt.submit(draft := hunt.point("wal"), hunt.lost, confirm=False)
+    hunt.submit(hunt.episode("loses power"), hunt.lost, replaces=draft)
+    raised = TrialViolation("python audit", "KeyError", kind=ResultKind.USER_CODE)
+    hunt.submit(draft := hunt.point("index"), raised, confirm=False)
+    hunt.submit(hunt.point("index"), EXIT, replaces=draft)
+
+    assert [each.violation for each in hunt.stats.gate_failures] == [hunt.lost, raised, EXIT]
+
+
+@pytest.mark.parametrize("replay", [NOT_STARTED, "failed"])
+def test_a_regression_test_makes_an_advisory_a_finding_only_by_failing(replay: str) -> None:
+    first = Hunt()
+    first.submit(first.schedule("crash"), first.lost)
+
+    hunt = Hunt(lambda *_: failing(hunt.lost) if replay == "failed" else TrialResult(replay))
+    trial = replace(hunt.schedule("crash", "lose_unsynced"), extra_kind="lose_unsynced")
+    hunt.submit(trial, hunt.lost)
+    assert not hunt.stats.gate_failures
+
+    hunt.triage.confirm_next()
+    assert bool(hunt.stats.gate_failures) == (replay == "failed")
+
+
+def test_the_tolerated_faults_of_an_advisory_run_first_and_as_a_finding() -> None:
+    def rule(_, plan: PlanFile | None) -> TrialResult:
+        return failing(hunt.lost) if plan and len(hunt.runs) == 1 else TrialResult(NOT_STARTED)
+
+    hunt = Hunt(rule)
+    hunt.submit(hunt.schedule("pause", "lose_unsynced"), hunt.lost)
+
+    assert [each.advisory for each in hunt.finish()] == [None]
+
+
+def with_two_clusters() -> Hunt:
+    other = "cluster front { nodes 2 of s\n  depends on store }\nworkload traffic on front"
+    plan = PLAN.replace("nodes 5", "nodes 1").replace("workload traffic on store", other)
+    Path("plans/p.plan").write_text(plan)
+    return Hunt()
+
+
+def test_the_exits_of_two_clusters_are_two_findings() -> None:
+    hunt = with_two_clusters()
+    nodes = [node for model in hunt.base.fault_models for node in model.nodes[:2]]
+    hunt.submit(hunt.episode("restarts"), *(replace(EXIT, node=each) for each in nodes))
+
+    assert [each.violation.node for each in hunt.stats.findings] == nodes[:2]
+    assert ["did not hold either" in each.read_text() for each in files()] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("known", "later", "is_covered"),
+    [
+        ("store restarts", "store crashes", True),
+        ("store restarts", "store is away for 10 s", True),
+        ("store resets its connections", "store restarts", True),
+        ("store crashes", "store restarts", False),
+        ("store restarts", "store resets its connections", False),
+        ("store restarts", "store stalls", False),
+        ("store restarts", "front restarts", False),
+    ],
+)
+def test_a_known_bug_covers_harsher_faults_at_its_cluster(known, later, is_covered) -> None:
+    first = with_two_clusters()
+    opening = episodes(first.base, (), "local")
+    trials = {f"{e.episode.victim} {e.episode.incident.name}": e for e in opening}
+    first.submit(trials[known], first.lost)
+    mark(*files())
+
+    hunt = Hunt()
+    for _ in range(2):
+        hunt.submit(trials[later], hunt.lost)
+
+    assert bool(hunt.stats.gate_failures) != is_covered
+    assert sum("probably the known bug" in each for each in hunt.notices) == is_covered
+
+
+def test_a_known_bug_at_a_point_covers_further_points_and_schedules() -> None:
+    first = Hunt()
+    first.submit(first.point("wal"), first.lost)
+    mark(*files())
+
+    hunt = Hunt()
+    for trial in (hunt.point("index"), hunt.episode("crashes"), hunt.schedule("pause", "crash")):
+        hunt.submit(trial, hunt.lost)
+
+    assert [each.known_bug for each in hunt.stats.findings] == ["BUG-7"]
 
 
 @pytest.mark.process

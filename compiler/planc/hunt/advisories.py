@@ -55,19 +55,15 @@ class Advisory:
         return [accept, f"to make it a finding, add {', and '.join(self.promises)}"]
 
 
-def advisory_of(
-    trial: Trial, result: TrialResult, violation: TrialViolation, *, needs_earlier: bool = False
-) -> Advisory | None:
+def advisory_of(trial: Trial, result: TrialResult, violation: TrialViolation) -> Advisory | None:
     """Return the advisory that a violation is, or None if it breaks a promise of the plan.
 
-    Of the rounds that shared a cluster, only the one that failed counts, unless `needs_earlier`
-    says that it passes on its own.
+    Of the rounds that shared a cluster, only the one that failed counts.
     """
     rounds = (*trial.earlier, trial)
     reached = rounds[: result.failed_round + 1] if result.rounds else rounds
-    suspects = reached if needs_earlier else reached[-1:]
-    faults = [fault for each in suspects for fault in injected_unclaimed(each, result, violation)]
-    trade_off = trade_off_of(suspects[-1], result, violation)
+    faults = injected_unclaimed(reached[-1], result, violation)
+    trade_off = trade_off_of(reached[-1], result, violation)
     return _advisory(trial.base, faults, trade_off)
 
 

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 
-from planc.hunt.advisories import advisory_of
 from planc.hunt.failure_confirmation import FLAKY, PASSING_SHARE, Confirmation
 from planc.hunt.failure_grouping import Failure
 from planc.hunt.fault_schedule import round_up_to_seconds
@@ -42,22 +41,17 @@ class EpisodeConfirmation(Confirmation):
         # The failure of another round has another cause, which must not replace this one.
         if failure.signature.cause.place != self._original.signature.cause.place:
             return None
-        if failure.advisory is not None or not _has_unclaimed(failure.rounds):
-            return failure
-        # The suspects without unclaimed faults come first, so they have passed.
-        advisory = advisory_of(trial, result, failure.violation, needs_earlier=True)
-        return replace(failure, advisory=advisory)
+        return failure
 
     def _isolate(self) -> Iterator[str]:
         original = self._original
         candidates = list(dict.fromkeys(suspects(original)))
-        # Whether a failure needs an unclaimed incident before it decides the exit status.
-        may_be_advisory = original.advisory is None and _has_unclaimed(original.rounds)
-        if not (self._is_thorough or may_be_advisory):
+        if not self._is_thorough:
             candidates = [each for each in candidates[:1] if each != original.trial]
         if not candidates:
             yield "It failed once, on a new cluster, and was not repeated."
             return
+        is_repeated = False
         for candidate in candidates:
             result = self._run_as_finding(candidate)
             if result.verdict in UNFINISHED:
@@ -67,7 +61,12 @@ class EpisodeConfirmation(Confirmation):
                 self._on_repeated(self.failure)
                 yield "It failed twice: in the hunt, and then as this scenario on a new cluster."
                 return
+            is_repeated |= self._recurrence(candidate, result) is not None
         else:
+            if is_repeated:
+                yield "It failed again only as an advisory, so this is its first form."
+                yield from self._describe_logs()
+                return
             self.doubt = FLAKY
             tried = plural(len(candidates), "attempt") if candidates[1:] else "the incident alone"
             yield f"It failed once, but not on a new cluster ({tried})."
@@ -75,10 +74,7 @@ class EpisodeConfirmation(Confirmation):
 
 
 def suspects(failure: Failure) -> Iterator[Trial]:
-    """Yield the parts of a cluster's episodes that may explain a failure, the smallest first.
-
-    No suspect with another unclaimed fault precedes the longest one without any.
-    """
+    """Yield the parts of a cluster's episodes that may explain a failure, the smallest first."""
     rounds, index = failure.rounds, failure.failed_round
     if not rounds[index].schedule:
         # The control of another finding has failed, and it has no faults.
@@ -91,17 +87,11 @@ def suspects(failure: Failure) -> Iterator[Trial]:
         # A race needs several chances, and a pool may lose one connection each time.
         yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
     # The rounds after it may be what makes a late failure show.
-    parts = [rounds[index:], rounds[max(index - 1, 0) :]]
-    claimed = [each for at, each in enumerate(rounds) if at == index or not each.extra_kind]
-    for part in sorted([*parts, claimed, rounds], key=lambda e: sum(bool(r.extra_kind) for r in e)):
+    for part in (rounds[index:], rounds[max(index - 1, 0) :], rounds):
         if part[1:]:
             is_whole = len(part) == len(rounds)
             yield failure.trial if is_whole else replace(part[-1], earlier=tuple(part[:-1]))
     yield failure.trial
-
-
-def _has_unclaimed(rounds: Sequence[Trial]) -> bool:
-    return len(rounds) > 1 and any(each.extra_kind for each in rounds)
 
 
 def _is_for_good(trial: Trial) -> bool:

@@ -91,8 +91,10 @@ def _save(triage: Triage, stats: HuntStats, trial: Trial, result: TrialResult) -
     new = [e.plan for e in stats.findings if not e.is_earlier]
     if changed := [each.path for each in new if each.text != before.get(each.path, "")]:
         return f"shrunk: {', '.join(changed)}"
-    symptoms = set(map(symptom_of, result.violations))
-    known = [e.plan.path for e in stats.findings if symptom_of(e.violation) in symptoms]
+    symptoms = {symptom_of(each, trial.base) for each in result.violations}
+    known = [
+        e.plan.path for e in stats.findings if symptom_of(e.violation, e.trial.base) in symptoms
+    ]
     if any(known):
         return f"found before: {', '.join(filter(None, known))}"
     return "not shrunk: it is an accepted advisory, or it fails without any fault"

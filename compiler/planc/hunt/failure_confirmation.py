@@ -15,7 +15,7 @@ from planc.hunt.failure_grouping import Failure, failures_of
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.lost_files import describe_lost_files
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
-from planc.hunt.trial_result import NOT_STARTED, RUN_ENDS, UNFINISHED, TrialResult
+from planc.hunt.trial_result import NOT_STARTED, UNFINISHED, TrialResult
 from planc.hunt.unclaimed_faults import with_claimed_faults
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -85,7 +85,7 @@ class Confirmation(ABC):
         self._is_thorough = is_worth_it or failure.violation.kind is ResultKind.SUITE_FAILED
 
     def run(self) -> None:
-        if self.failure.violation.text == RUN_ENDS:
+        if self.failure.violation.is_hang:
             self.notes = ["It is neither shrunk nor replayed, because each run would take as long."]
         else:
             self.notes = [*self._confirm()]
@@ -118,10 +118,15 @@ class Confirmation(ABC):
         return next(found, None)
 
     def _adopt(self, trial: Trial, result: TrialResult) -> bool:
-        """Replace the failure by that of another run. Return whether that run has one."""
-        if (failure := self._recurrence(trial, result)) is not None:
-            self.failure = failure
-        return failure is not None
+        """Replace the failure by that of another run, and return whether that run has one.
+
+        An advisory does not count for a finding, because the broken promise has been observed.
+        """
+        failure = self._recurrence(trial, result)
+        if failure is None or failure.is_milder_than(self.failure):
+            return False
+        self.failure = failure
+        return True
 
     def _replay(self, count: int) -> list[bool]:
         """Return for each replay that could finish whether it failed. If none of the first `count`
@@ -162,7 +167,7 @@ class Confirmation(ABC):
         if self.failure.advisory is None:
             return
         for candidate in with_claimed_faults(self.failure.trial):
-            result = self._attempt(candidate)
+            result = self._run_as_finding(candidate)
             if result.verdict in UNFINISHED:
                 yield "The hunt could not check whether the tolerated faults are enough for it."
                 return

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from planc.hunt.advisories import Advisory, advisory_of
+from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.failure_signature import (
     Signature,
     Symptom,
@@ -40,7 +41,7 @@ class Failure:
 
     @property
     def symptom(self) -> Symptom:
-        return symptom_of(self.violation)
+        return symptom_of(self.violation, self.trial.base)
 
     @property
     def of_history(self) -> tuple[TrialViolation, ...]:
@@ -65,9 +66,13 @@ class Failure:
     def culprit(self) -> Trial:
         return self.rounds[self.failed_round]
 
+    def is_milder_than(self, other: Failure) -> bool:
+        return self.advisory is not None and other.advisory is None
+
     @cached_property
     def signature(self) -> Signature:
-        symptoms = dict.fromkeys(map(symptom_of, (self.violation, *self.of_history)))
+        violations = (self.violation, *self.of_history)
+        symptoms = dict.fromkeys(symptom_of(each, self.trial.base) for each in violations)
         services = tuple(sorted(self.trial.base.services))
         return Signature(services, tuple(symptoms), cause_of(self.trial, self.culprit))
 
@@ -75,25 +80,38 @@ class Failure:
 def failures_of(trial: Trial, result: TrialResult) -> Iterator[Failure]:
     distinct: dict[object, TrialViolation] = {}
     for each in result.violations:
-        distinct.setdefault((each.key, each.symptom), each)
+        distinct.setdefault((each.key, each.symptom, each.node if is_exit(each) else ""), each)
     rest = [*distinct.values()]
     if outage := sorted(filter(is_outage, rest), key=lambda each: not is_exit(each)):
         outage += (each for each in rest if each not in outage and _follows_outage(each))
         rest = [each for each in rest if each not in outage]
-        advisories = [advisory_of(trial, result, each) for each in outage]
-        advisory = None if None in advisories else advisories[0]
-        yield Failure(trial, result, outage[0], tuple(outage[1:]), advisory)
+        for first, *others in _outages(outage, trial.base):
+            advisories = (advisory_of(trial, result, each) for each in (first, *others))
+            advisory = min(advisories, key=lambda e: (e is not None, bool(e and e.accepted)))
+            yield Failure(trial, result, first, tuple(others), advisory)
     groups: dict[object, list[TrialViolation]] = {}
     for each in rest:
         is_of_history = each.check is not None and is_history_check(each.check)
-        symptom = None if is_of_history else symptom_of(each)
+        symptom = None if is_of_history else symptom_of(each, trial.base)
         groups.setdefault((symptom, advisory_of(trial, result, each)), []).append(each)
     for first, *others in groups.values():
         yield Failure(trial, result, first, tuple(others), advisory_of(trial, result, first))
 
 
-def has_symptom(violations: Sequence[TrialViolation], symptom: Symptom) -> bool:
-    return any(symptom_of(each) == symptom for each in violations)
+def has_symptom(violations: Sequence[TrialViolation], symptom: Symptom, base: BaseScenario) -> bool:
+    return any(symptom_of(each, base) == symptom for each in violations)
+
+
+def _outages(
+    violations: Sequence[TrialViolation], base: BaseScenario
+) -> list[list[TrialViolation]]:
+    """Split an outage by the symptom of each node's first exit. Other checks join the first."""
+    first_exits: dict[str, TrialViolation] = {}
+    groups: dict[Symptom, list[TrialViolation]] = {}
+    for each in violations:
+        leader = first_exits.setdefault(each.node, each) if is_exit(each) else violations[0]
+        groups.setdefault(symptom_of(leader, base), []).append(each)
+    return [*groups.values()]
 
 
 def _follows_outage(violation: TrialViolation) -> bool:

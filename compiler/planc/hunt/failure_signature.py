@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from pydantic import TypeAdapter, ValidationError
 
+from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.fault_schedule import Schedule
 from planc.hunt.statement_filter import is_recovery_check
 from planc.hunt.syntax_printer import SyntaxPrinter
@@ -29,6 +30,8 @@ class Symptom(NamedTuple):
     check: str
     manner: str = ""
     """How the check failed, such as with a lost item or with the type of an exception."""
+    cluster: str = ""
+    """The cluster of a node that has exited."""
 
 
 OUTAGE = Symptom("outage")
@@ -77,14 +80,19 @@ class Signature:
 _JSON = TypeAdapter(Signature)
 
 
-def symptom_of(violation: TrialViolation) -> Symptom:
+def symptom_of(violation: TrialViolation, base: BaseScenario) -> Symptom:
     if is_exit(violation):
-        return Symptom("exit", violation.symptom)
+        return Symptom("exit", violation.symptom, _cluster_of(violation.node, base))
     if is_outage(violation):
         return OUTAGE
     # Only some runs keep watching a missed bound, so lateness cannot tell two failures apart.
     manner = "" if violation.symptom == LATE else violation.symptom
     return Symptom(violation.text.removeprefix("invariant "), manner)
+
+
+def _cluster_of(node: str, base: BaseScenario) -> str:
+    models = (each for each in base.fault_models if each.spelling_of(node) is not None)
+    return next((each.cluster for each in models), node)
 
 
 def is_exit(violation: TrialViolation) -> bool:

@@ -137,6 +137,9 @@ class Triage:
         self, failure: Failure, *, confirm: bool = True, replaces: Trial | None = None
     ) -> None:
         draft = self._draft_of(failure, replaces) if confirm else None
+        if draft is not None and failure.is_milder_than(draft.failure):
+            # The draft has broken a promise, whatever its reduced form needs.
+            draft = None
         if not (reason := self._explain(failure, episodes_of(failure), draft)):
             self._save(failure, draft, confirm=confirm)
         elif draft is not None:
@@ -198,8 +201,9 @@ class Triage:
             for file, each in self._ledger.scenarios()
         )
         others = (
-            (each.advisory, tuple(sorted(each.trial.base.services)), (symptom_of(each.violation),))
+            (each.advisory, tuple(sorted(base.services)), (symptom_of(each.violation, base),))
             for each in self._stats.findings
+            for base in [each.trial.base]
         )
         return any(
             own == services and symptom in symptoms and (advisory is None or failure.advisory)
@@ -212,10 +216,11 @@ class Triage:
             if each.state is not State.UNCONFIRMED:
                 continue
             draft = each.failure
-            # A shared cluster notices an outage with checks of its own, which no plan has.
-            is_same_outage = is_outage(failure.violation) and (
-                is_outage(draft.violation) or draft.violation.check is None
+            # A shared cluster may notice an outage by its flows, before any check of the plan does.
+            was_outage = (
+                is_outage(draft.violation) or draft.violation.kind is ResultKind.FLOWS_STOPPED
             )
+            is_same_outage = was_outage and is_outage(failure.violation)
             if draft.trial is replaces and (is_same_outage or draft.symptom == failure.symptom):
                 return each
             if failure.signature.cause.place and each.signature == failure.signature:
@@ -238,8 +243,13 @@ class Triage:
         return next(candidates, None)
 
     def _earlier_scenario(self, failure: Failure) -> EarlierScenario | None:
-        """A known bug comes first, because a schedule may have the faults of several scenarios."""
-        candidates = (e for e in self._history.with_symptom_of(failure) if e.explains(failure))
+        """A known bug comes first, because a schedule may have the faults of several scenarios.
+
+        One that only resembles the failure comes last, so that it hides no regression.
+        """
+        scenarios = self._history.with_symptom_of(failure)
+        candidates = [each for each in scenarios if each.explains(failure)]
+        candidates = candidates or [each for each in scenarios if each.probably_explains(failure)]
         return min(candidates, key=lambda each: not each.known_bug(failure), default=None)
 
     def _remark_on(self, failure: Failure) -> str:
@@ -253,7 +263,11 @@ class Triage:
         self, earlier: EarlierScenario, failure: Failure, episodes: list[Episode]
     ) -> None:
         self._ledger.add_earlier(earlier, failure, episodes)
-        self._queue_remainder(failure, earlier.kinds)
+        kinds = earlier.kinds
+        if not earlier.explains(failure):
+            self._ledger.add_further_cause(earlier, failure)
+            kinds = earlier.harsher_kinds(failure)
+        self._queue_remainder(failure, kinds)
         # `planc run` fails once a known bug is fixed. Any other file may be the regression test of
         # a fixed bug, and a file without a signature may fail in another way.
         is_same_advisory = earlier.is_advisory and failure.signature.cause.place
@@ -329,7 +343,7 @@ class Triage:
             self._improve(scenario, confirmation)
         # The smaller scenario may have lost a check that only seemed to fail for the same reason.
         for each in (original.violation, *original.of_history):
-            if symptom_of(each) not in failure.signature.symptoms:
+            if symptom_of(each, original.trial.base) not in failure.signature.symptoms:
                 result = replace(original.result, folder=original.result.kept)
                 self._examine(replace(original, result=result, violation=each, others=()))
 
@@ -400,7 +414,7 @@ class Triage:
             with self._lock:
                 if scenario not in file.scenarios or scenario.plan is not before:
                     continue
-                if has_symptom(result.violations, failure.symptom):
+                if has_symptom(result.violations, failure.symptom, failure.trial.base):
                     scenario.plan = fitted
                     self._ledger.save(file)
                 else:
@@ -411,18 +425,22 @@ class Triage:
     def _recheck(self, earlier: EarlierScenario, failure: Failure) -> None:
         """Replay an earlier scenario. If it passes, the failures that it explained are new ones."""
         trial = replace(failure.trial, stop_at=failure.violation.check)
-        is_refuted = True
+        is_refuted, has_failed = True, False
         for _ in range(1 if self._confirmer.deterministic else _REAL_RECHECKS):
             # A plan that an edit has broken gives an error here. `planc check` reports that.
             result = self._confirmer.attempt(trial, earlier.plan, failure.result.seconds)
-            shown = (failure.violation, *failure.of_history)
-            has_failed = any(has_symptom(result.violations, symptom_of(each)) for each in shown)
+            symptoms = failure.signature.symptoms
+            has_failed = any(has_symptom(result.violations, e, trial.base) for e in symptoms)
             if has_failed or result.verdict in UNFINISHED:
                 is_refuted = False
                 break
         with self._lock:
             key = earlier, failure.symptom
             waiting, self._rechecks[key] = self._rechecks[key] or [], None
+            if has_failed:
+                earlier.confirmed.add(failure.symptom)
+                for each in waiting:
+                    self._ledger.add_earlier(earlier, each, [])
             if not is_refuted:
                 return
             earlier.refuted.add(failure.symptom)

@@ -28,6 +28,9 @@ from planc_vocabulary import bundled_libraries
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.result_kinds import ResultKind
 
+_BY_HARSHNESS = ("cut", "restart", "stop", "crash")
+"""Each of these kinds of faults does to a cluster what those before it do."""
+
 
 @dataclass(eq=False)
 class EarlierScenario:
@@ -38,6 +41,8 @@ class EarlierScenario:
     """None in the files of releases that recorded none. They have one scenario each."""
     refuted: set[Symptom] = field(default_factory=set)
     """The symptoms that its replay did not have."""
+    confirmed: set[Symptom] = field(default_factory=set)
+    """The symptoms that its replay had."""
 
     @property
     def plan(self) -> PlanFile:
@@ -66,7 +71,11 @@ class EarlierScenario:
         return has_services and failure.symptom in self.signature.symptoms
 
     def explains(self, failure: Failure) -> bool:
-        if not self.has_symptom_of(failure) or (self.is_advisory and failure.advisory is None):
+        if not self._may_explain(failure):
+            return False
+        # The cause of a random schedule names no cluster.
+        is_excused = not failure.signature.cause.place and self.known_bug(failure)
+        if is_excused and self._faults(failure) and not self._has_faults_within(failure):
             return False
         if self.signature is not None:
             return self.signature.covers(failure.signature)
@@ -78,6 +87,51 @@ class EarlierScenario:
             return cause.place in steps
         faults = tuple(each.statements for each in failure.culprit.schedule)
         return _faults_by_cluster(self.node, base) <= _faults_by_cluster(faults, base)
+
+    def probably_explains(self, failure: Failure) -> bool:
+        """Return whether it is a known bug whose faults, or harsher ones, a failure has too."""
+        if not (self._may_explain(failure) and self.known_bug(failure) and self._faults(failure)):
+            return False
+        symptoms = set(failure.signature.symptoms)
+        has_symptoms = self.signature is None or symptoms <= set(self.signature.symptoms)
+        return has_symptoms and self._has_faults_within(failure)
+
+    def _may_explain(self, failure: Failure) -> bool:
+        return self.has_symptom_of(failure) and not (self.is_advisory and failure.advisory is None)
+
+    def _faults(self, failure: Failure) -> list[tuple[n.Fault, str]]:
+        """Return the faults of its cause with their clusters, or none if a cluster is unknown."""
+        hits = _hits(self.node, failure.trial.base)
+        own = [(fault, at) for fault, at in hits if set(kinds_in(fault)) <= set(self.kinds)]
+        return own if kinds_in(tuple(fault for fault, _ in own)) == self.kinds else []
+
+    def _has_faults_within(self, failure: Failure) -> bool:
+        is_schedule = not failure.signature.cause.place
+        # The other episodes of a shared cluster have had faults at every cluster.
+        rounds = failure.rounds if is_schedule else (failure.culprit,)
+        statements = tuple(each.statements for one in rounds for each in one.schedule)
+        injected = [*_hits(statements, failure.trial.base)]
+        own = self._faults(failure)
+        reset = {cluster for fault, cluster in own if fault.kind == "cut"}
+
+        def includes(other: n.Fault, fault: n.Fault, cluster: str) -> bool:
+            if other.kind in _with_harsher(fault.kind):
+                return True
+            # The isolation only makes a reset lose messages, as a node that goes down does.
+            is_of_reset = fault.kind == "isolate" and cluster in reset
+            if is_of_reset and other.kind in _with_harsher("restart"):
+                return True
+            return is_schedule and kinds_in(other) == kinds_in(fault)
+
+        return all(
+            any(at == cluster and includes(other, fault, cluster) for other, at in injected)
+            for fault, cluster in own
+        )
+
+    def harsher_kinds(self, failure: Failure) -> tuple[str, ...]:
+        """Return its kinds of faults, and the harsher ones that it probably explains."""
+        harsher = (e for fault, _ in self._faults(failure) for e in _with_harsher(fault.kind))
+        return (*self.kinds, *harsher)
 
     def known_bug(self, failure: Failure) -> str:
         """Return the reason of the `xfail` that excuses a failure in this scenario, or ""."""
@@ -150,6 +204,22 @@ def _is_about(marked: n.Node, violation: TrialViolation, failure: Failure) -> bo
     if failure.symptom == OUTAGE and isinstance(marked, n.Eventually):
         return True
     return not is_exit(violation) and marked == violation.check
+
+
+def _with_harsher(kind: str) -> tuple[str, ...]:
+    return _BY_HARSHNESS[_BY_HARSHNESS.index(kind) :] if kind in _BY_HARSHNESS else (kind,)
+
+
+def _hits(statements: object, base: BaseScenario) -> Iterator[tuple[n.Fault, str]]:
+    """Yield each fault with each cluster that its targets name."""
+    models = base.fault_models
+    for fault in walk(statements):
+        if not isinstance(fault, n.Fault) or fault.kind == "start":
+            continue
+        words = {word for target in fault.targets for word in words_in(target)}
+        for model in models:
+            if len(models) == 1 or words & {model.cluster.rpartition(".")[2], *model.nodes}:
+                yield fault, model.cluster
 
 
 def _faults_by_cluster(statements: object, base: BaseScenario) -> set[tuple[str, str]]:

@@ -38,6 +38,7 @@ class Ledger:
         self._published: dict[object, Finding] = {}
         self._met_again: dict[str, dict[tuple[EarlierScenario, Symptom], Finding]] = {}
         """For each earlier file, an entry for each scenario and symptom that has recurred."""
+        self._further_causes: set[str] = set()
 
     # --- the findings of this hunt ----------------------------------------------------------------
 
@@ -139,13 +140,24 @@ class Ledger:
         extra_kind = failure.culprit.extra_kind
         # A schedule with an unclaimed fault may also contain all that a finding needs.
         is_incidental = extra_kind and extra_kind not in scenario.kinds
-        if is_incidental and not (failure.signature.cause.place or scenario.is_advisory):
+        # The regression test of a fixed bug shows nothing, so its replay must have failed.
+        is_live = failure.symptom in scenario.confirmed or scenario.known_bug(failure)
+        is_schedule = not failure.signature.cause.place
+        if is_incidental and is_live and is_schedule and not scenario.is_advisory:
             entry = replace(entry, advisory=None)
         entry = replace(entry, is_earlier=True, known_bug=scenario.known_bug(failure))
         met = self._met_again.setdefault(scenario.file.path, {})
         key = scenario, failure.symptom
         met[key] = _combined([met.get(key, entry), entry])
         self._publish_earlier(scenario.file.path)
+
+    def add_further_cause(self, scenario: EarlierScenario, failure: Failure) -> None:
+        """Say once that a known bug has excused a cause that its file does not have."""
+        what = f"{promise_of(failure.violation)} {occasion_of(failure.trial, failure.culprit)}"
+        line = f"probably the known bug {scenario.file.path}: `{what}` does not hold"
+        if line not in self._further_causes:
+            self._further_causes.add(line)
+            self.notice(f"{line}: {failure.violation.measured}")
 
     def remove_earlier(self, scenario: EarlierScenario, failure: Failure) -> None:
         self._met_again[scenario.file.path].pop((scenario, failure.symptom), None)

@@ -42,11 +42,12 @@ class ScheduleConfirmation(Confirmation):
     def _confirm(self) -> Iterator[str]:
         is_slow = self._is_real_stack or self.failure.violation.is_runaway
         self.control_runs = 1 if is_slow else self.control_runs
-        yield from self._shrink(is_slow=is_slow)
+        # This control decides the exit status, so it must not wait for the shrinking.
         yield from self._control_with_claimed_faults()
         if self._original.advisory is not None and self.failure.advisory is None:
             # It has become a finding, which deserves the controls that an advisory does without.
             self._is_thorough = True
+        yield from self._shrink(is_slow=is_slow)
         yield from self._control_without_bug()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()
@@ -110,7 +111,7 @@ class ScheduleConfirmation(Confirmation):
             return False
         # A finding must not shrink into an advisory, nor a condition that never holds into one
         # that holds late.
-        is_milder = current.advisory is None and smaller.advisory is not None
+        is_milder = smaller.is_milder_than(current)
         if not is_milder and result.reproduced(current.violation) is not None:
             self.failure, self._outcomes[candidate] = smaller, True
         return self._outcomes[candidate]

@@ -183,7 +183,8 @@ class Failures:
         if result.has_missed_fault:
             failed.reason += ", although a fault of the trial was not injected"
         symptoms = {
-            (trial.base.services, symptom_of(each), failed.is_excused) for each in result.violations
+            (trial.base.services, symptom_of(each, trial.base), failed.is_excused)
+            for each in result.violations
         }
         with self._lock:
             is_new = not symptoms <= self._symptoms

@@ -90,7 +90,7 @@ class Reproduction:
             return None
         self._runs_left -= 1
         result = self._run(trial := self._plan(recipe))
-        wanted = [each for each in result.violations if self._is_wanted(each)]
+        wanted = [each for each in result.violations if self._is_wanted(each, trial)]
         if self._needs_finding:
             wanted = [each for each in wanted if advisory_of(trial, result, each) is None]
         has_failed = bool(wanted) and not result.has_missed_fault
@@ -100,9 +100,10 @@ class Reproduction:
         self.is_cut_short = result.verdict in UNFINISHED
         return None
 
-    def _is_wanted(self, violation: TrialViolation) -> bool:
+    def _is_wanted(self, violation: TrialViolation, trial: Trial) -> bool:
         """An outage shows in whichever check comes first, but it is never a form of lost data."""
-        if (wanted := self._wanted) is None or symptom_of(wanted) == symptom_of(violation):
+        wanted, base = self._wanted, trial.base
+        if wanted is None or symptom_of(wanted, base) == symptom_of(violation, base):
             return True
         # A shared cluster may notice an outage by its flows, before any check of the plan does.
         has_stalled = wanted.kind is ResultKind.FLOWS_STOPPED
