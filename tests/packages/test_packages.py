@@ -82,7 +82,7 @@ def test_a_hunt_finds_the_bug_from_a_plan_without_faults(tmp_path: Path, package
     shutil.copytree(TRACK_RECORD / "systems/packages", tmp_path / "packages")
     shutil.copy(HERE / f"hunted/{package}.plan", tmp_path)
     (tmp_path / "planc.yaml").write_text(settings)
-    options = ("--runs", "40", "-n", "1", "--seed", "1", "--first", "--for", "5m")
+    options = ("--runs", "40", "-n", "1", "--seed", "1", "--first", "--strict", "--for", "5m")
     done = planc(tmp_path, "hunt", f"{package}.plan", *options)
     titles = [path.read_text().partition("\n")[0] for path in tmp_path.rglob("*.plan")]
     assert done.returncode == 1, done.stdout + done.stderr

@@ -66,7 +66,7 @@ def test_a_hunt_finds_the_bug_from_a_plan_without_faults(tmp_path: Path, program
     shutil.copytree(PLANS / library, tmp_path / Path(library).name)
     shutil.copy(HERE / f"hunted/{program}.plan", tmp_path)
     first = ["--first"] if len(symptoms) == 1 else []
-    options = ("--points", "-n", "1", "--seed", "1", "--for", "15m", *first)
+    options = ("--points", "--strict", "-n", "1", "--seed", "1", "--for", "15m", *first)
     done = planc(tmp_path, "hunt", f"{program}.plan", *options)
     findings = "".join(path.read_text() for path in tmp_path.glob("plans/found/*.plan"))
     assert done.returncode == 1, done.stdout + done.stderr

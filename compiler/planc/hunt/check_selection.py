@@ -27,7 +27,9 @@ def explain_flow_checks(plan: m.Plan, workloads: Iterable[m.Workload]) -> Iterat
     """Yield a note for each flow with an `expect` that the workloads send."""
     for workload in workloads:
         client = plan.declaration(workload.client.key)
-        for each in client.operations if isinstance(client, m.Client) else ():
+        if not isinstance(client, m.Client):
+            continue
+        for each in client.operations:
             is_sent = not workload.mix or dict(workload.mix).get(each.name)
             if is_sent and any(isinstance(part, m.FlowExpect) for part in m.walk(each)):
                 yield CheckNote(f"{client.name}.{each.name}", True, "each `expect` of this flow")

@@ -63,8 +63,9 @@ def measure_coverage(events: Iterable[Event]) -> StateCoverage:
     for event in events:
         match event:
             case StatusEvent(node=node, fields=status):
-                for name, value in status.items() if isinstance(status, dict) else ():
-                    values[name][node] = value
+                if isinstance(status, dict):
+                    for name, value in status.items():
+                        values[name][node] = value
                 role = str(event.role or NO_ROLE)
                 if status is not None and roles.get(node) != role:
                     roles[node], coverage.roles[role] = role, 1

@@ -17,7 +17,7 @@ from planc_runtime.errors import CannotRun
 _SOCKET = "inspections.sock"
 
 Inspect = Callable[[str, Callable[..., Any], list[Any]], Awaitable[Any]]
-"""Calls an operation with the `Subject` of a named node, and with further arguments."""
+"""Calls an operation with the `InspectedNode` of a name, and with further arguments."""
 
 
 class InspectionServer:

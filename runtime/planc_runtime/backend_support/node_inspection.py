@@ -31,7 +31,7 @@ _SYSTEM = re.compile(r"/(proc|sys|dev|usr/(local/)?(s?bin|lib\w*|include|share/(
 _LISTENING = "0A"
 
 
-class Subject(NamedTuple):
+class InspectedNode(NamedTuple):
     """A node as this host sees it."""
 
     pid: int | None
@@ -63,7 +63,7 @@ class DatabaseCopy(NamedTuple):
     """The contents by suffix, or None if the caller has them already."""
 
 
-def processes(node: Subject) -> list[Process]:
+def processes(node: InspectedNode) -> list[Process]:
     """Return the processes of a node, parents first."""
     found, pending, ports = [], deque(filter(None, [node.pid])), _listening_ports(node.pid)
     while pending:
@@ -84,7 +84,7 @@ def processes(node: Subject) -> list[Process]:
     return found
 
 
-def sqlite_files(node: Subject, folders: Sequence[str]) -> list[FoundFile]:
+def sqlite_files(node: InspectedNode, folders: Sequence[str]) -> list[FoundFile]:
     """Return the SQLite databases that a node has open, and then those below some folders."""
     opened = [path for each in processes(node) for path in each.files]
     walked = (path for path, status in _walk(node, folders) if _has_pages(status))
@@ -99,7 +99,7 @@ def sqlite_files(node: Subject, folders: Sequence[str]) -> list[FoundFile]:
 
 
 def files_with(
-    node: Subject, folders: Sequence[str], texts: Collection[str], since: float
+    node: InspectedNode, folders: Sequence[str], texts: Collection[str], since: float
 ) -> list[str]:
     """Return the files that were written since a time, and have a text in their name or content."""
     pattern = re.compile("|".join(map(re.escape, texts)).encode())
@@ -114,13 +114,13 @@ def files_with(
     return list(dict.fromkeys(found))
 
 
-def mount_points(node: Subject, paths: Sequence[str]) -> list[str]:
+def mount_points(node: InspectedNode, paths: Sequence[str]) -> list[str]:
     """Return the mount point below which each path lies."""
     points = list(_mounts(node))
     return [_innermost(_resolved(node, each), points) or "/" for each in paths]
 
 
-def copy_database(node: Subject, path: str, known: object) -> DatabaseCopy:
+def copy_database(node: InspectedNode, path: str, known: object) -> DatabaseCopy:
     """Return the files of an SQLite database as a crash at one instant would leave them.
 
     It takes no lock and writes nothing. `known` is the stamp of the caller's copy.
@@ -195,7 +195,7 @@ def _listening_ports(pid: int | None) -> dict[str, int]:
     return found
 
 
-def _mounts(node: Subject) -> dict[str, bool]:
+def _mounts(node: InspectedNode) -> dict[str, bool]:
     """Return whether each mount point of a node is writable."""
     found = {}
     with suppress(OSError):
@@ -206,18 +206,20 @@ def _mounts(node: Subject) -> dict[str, bool]:
     return found
 
 
-def _walk(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
+def _walk(node: InspectedNode, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
     """Yield the regular files that a node can write below some folders, without installed code.
 
     In a sandbox, those that were written anywhere come first.
     """
     for point, changes in (node.changes or {}).items():
-        for path, status in _walk_folders(Subject(None, {"/": changes}), ["/"]):
+        for path, status in _walk_folders(InspectedNode(None, {"/": changes}), ["/"]):
             yield point.rstrip("/") + path, status
     yield from _walk_folders(node, folders)
 
 
-def _walk_folders(node: Subject, folders: Sequence[str]) -> Iterator[tuple[str, os.stat_result]]:
+def _walk_folders(
+    node: InspectedNode, folders: Sequence[str]
+) -> Iterator[tuple[str, os.stat_result]]:
     mounts = _mounts(node) if node.volumes is not None else {}
     below = [point for point in mounts if _innermost(point, folders) and not _is_system(point)]
     pending = deque(e for e in dict.fromkeys((*folders, *below)) if mounts.get(e, True))
@@ -248,7 +250,7 @@ def _innermost(path: str, folders: Collection[str]) -> str | None:
     return max(around, key=len, default=None)
 
 
-def _host_path(node: Subject, path: str) -> Path:
+def _host_path(node: InspectedNode, path: str) -> Path:
     found = _outside(node, _resolved(node, path))
     if found is None:
         raise OSError(
@@ -257,7 +259,7 @@ def _host_path(node: Subject, path: str) -> Path:
     return found
 
 
-def _outside(node: Subject, path: str) -> Path | None:
+def _outside(node: InspectedNode, path: str) -> Path | None:
     """Return this host's name of a path without links."""
     if node.volumes is None:
         return Path(path)
@@ -267,7 +269,7 @@ def _outside(node: Subject, path: str) -> Path | None:
     return None if point is None else node.volumes[point] / path[len(point) :].lstrip("/")
 
 
-def _resolved(node: Subject, path: str) -> str:
+def _resolved(node: InspectedNode, path: str) -> str:
     """Follow links as the node would. The kernel would lead an absolute one to this host."""
     if node.volumes is None:
         return os.path.realpath(path)

@@ -19,8 +19,8 @@ from planc_runtime.backend_support.node_inspection import (
     OPERATIONS,
     DatabaseCopy,
     FoundFile,
+    InspectedNode,
     Process,
-    Subject,
 )
 
 __all__ = ["FoundFile", "NodeInspector", "Process"]
@@ -54,7 +54,7 @@ class NodeInspector:
 
     def _ask(self, operation: str, *arguments: object) -> Any:
         if not self.address:
-            return OPERATIONS[operation](Subject(self.pid), *arguments)
+            return OPERATIONS[operation](InspectedNode(self.pid), *arguments)
         server, node = Path(self.address).parent, Path(self.address).name
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(_TIMEOUT)

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import (
+    CheckedPart,
+    Requirement,
+    Requirements,
+)
 from planc_runtime.controls.run_interface import Run, injected_faults
 from planc_vocabulary.controls.argument_parser import ControlSettings
 
@@ -20,7 +24,7 @@ class CommandCheck:
 
 def command_requirements(check: CommandCheck, run: Run) -> Requirements:
     settings = ControlSettings("error-responses", lines=frozenset())
-    items = [Requirement(settings, Subject(frozenset({check.workload})))]
+    items = [Requirement(settings, CheckedPart(frozenset({check.workload})))]
     if (start := check.load_start) is not None:
         faults = enumerate(injected_faults(run), 1)
         if ordinal := next((n for n, each in faults if each.record.start >= start), 0):

@@ -12,7 +12,11 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import (
+    CheckedPart,
+    Requirement,
+    Requirements,
+)
 from planc_runtime.controls.key_matching import body_values, same_key
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.plan.builtin_functions import CountBy
@@ -104,7 +108,7 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
         lines = frozenset(call.line for call in calls if call.ok == ok)
         yield Requirement(
             ControlSettings(name, load=False, lines=lines),
-            Subject(lines=all_lines or frozenset({-1})),
+            CheckedPart(lines=all_lines or frozenset({-1})),
             shared=mixed or any(map(is_permissive, parts)),
             relevant=bool(lines),
         )

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import (
+    CheckedPart,
+    Requirement,
+    Requirements,
+)
 from planc_runtime.controls.run_interface import Run
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_vocabulary.controls.argument_parser import ControlSettings
@@ -36,7 +40,7 @@ def cross_service_requirements(expectation: Appears | Agrees, run: Run) -> Requi
     items = (
         Requirement(
             ControlSettings(name, operations=operations),
-            Subject(workloads, selection.name),
+            CheckedPart(workloads, selection.name),
             relevant=relevant.get(name, True),
         )
         for name in CROSS_SERVICE_CONTROLS[expectation.times]

@@ -5,7 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_runtime.controls.controls_for_conditions import is_permissive
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import (
+    CheckedPart,
+    Requirement,
+    Requirements,
+)
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import Var, subexpressions
 from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect
@@ -43,7 +47,7 @@ def _of_examined_values(check: FlowCheck) -> Requirement:
     operations = frozenset(f"{client.name}.{step.operation}" for step in calls)
     return Requirement(
         ControlSettings(FLOW_CONTROL, operations=operations),
-        Subject(frozenset({check.workload.name})),
+        CheckedPart(frozenset({check.workload.name})),
         shared=is_guarded or any(map(is_permissive, parts)),
         relevant=bool(calls),
     )
@@ -56,7 +60,7 @@ def _of_own_writes(check: FlowCheck) -> Requirement:
     written = next((at for at, verb in enumerate(verbs) if at and verb in WRITES), len(verbs))
     return Requirement(
         ControlSettings("dropped-writes"),
-        Subject(frozenset({check.workload.name})),
+        CheckedPart(frozenset({check.workload.name})),
         shared=True,
         relevant=not READS.isdisjoint(verbs[written:]),
     )

@@ -13,7 +13,11 @@ from planc_runtime.controls.controls_for_commands import CommandCheck, command_r
 from planc_runtime.controls.controls_for_conditions import CallLog, condition_requirements
 from planc_runtime.controls.controls_for_flows import FlowCheck, flow_requirements
 from planc_runtime.controls.controls_for_invariants import InvariantCheck, invariant_requirements
-from planc_runtime.controls.detection_requirement_types import Requirement, Requirements, Subject
+from planc_runtime.controls.detection_requirement_types import (
+    CheckedPart,
+    Requirement,
+    Requirements,
+)
 from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.cross_service import Agrees, Appears
@@ -87,7 +91,7 @@ class Derivation:
             case IllegalRefused():
                 lines = self._calls.explorations
                 settings = ControlSettings("false-successes", load=False, lines=lines)
-                return Requirements((Requirement(settings, Subject(lines=lines)),))
+                return Requirements((Requirement(settings, CheckedPart(lines=lines)),))
         return Requirements()
 
     def _property(
@@ -113,7 +117,7 @@ class Derivation:
         items = tuple(
             Requirement(
                 ControlSettings(control),
-                Subject(scoped, window=window),
+                CheckedPart(scoped, window=window),
                 obstacle=self._obstacle(control, name, window),
                 relevant=not CONTROLS[control].verbs or bool(CONTROLS[control].verbs & verbs),
             )
@@ -163,7 +167,9 @@ class Derivation:
         conditions = (RESTART,) if is_of_errors and is_after_restart else ()
         return Requirements(tuple(found), exempt, conditions)
 
-    def _sized(self, name: str, measure: Measure, limit: float, subject: Subject) -> Requirement:
+    def _sized(
+        self, name: str, measure: Measure, limit: float, subject: CheckedPart
+    ) -> Requirement:
         match name:
             case "late-responses":
                 delay = max(limit * _MARGIN, _LEAST_DELAY)
@@ -177,7 +183,7 @@ class Derivation:
                 return Requirement(ControlSettings(name, lines=frozenset()), subject)
         return Requirement(ControlSettings(name), subject)
 
-    def _no_recovery(self, measure: Measure, subject: Subject) -> Requirement:
+    def _no_recovery(self, measure: Measure, subject: CheckedPart) -> Requirement:
         load = self._run.timeline()
         starts = [fault.record.start for fault in injected_faults(self._run)]
         ordinal = next((n for n, at in enumerate(starts, 1) if load.start <= at < load.end), 0)
@@ -187,7 +193,7 @@ class Derivation:
         of_outages = row.of_outages and row.type == "duration"
         return Requirement(
             ControlSettings("no-recovery", fault=ordinal or 1),
-            Subject(),
+            CheckedPart(),
             shared=not of_outages and kind is not WindowKind.AFTER_HEAL,
             obstacle="" if ordinal else f"{_NO_FAULT} while the load runs",
             relevant=measure.name == "recovery"
@@ -209,10 +215,10 @@ class Derivation:
             items.append(Requirement(sized, subject))
         return Requirements(tuple(items))
 
-    def _subject(self, measure: Measure, window: Window | None) -> Subject:
+    def _subject(self, measure: Measure, window: Window | None) -> CheckedPart:
         loads = [measure.on] if measure.on is not None else self._run.workloads
         operation = "" if measure.of is None else str(value_of(measure.of, self._run.scope()))
-        return Subject(frozenset(w.name for w in loads), operation, measure.window or window)
+        return CheckedPart(frozenset(w.name for w in loads), operation, measure.window or window)
 
     def _number(self, value: Any) -> float | None:
         try:

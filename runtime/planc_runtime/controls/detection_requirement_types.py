@@ -10,7 +10,7 @@ from planc_vocabulary.controls.argument_parser import ControlSettings
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class CheckedPart:
     """The part of a run that an expectation checks. An empty field selects everything."""
 
     workloads: frozenset[str] = frozenset()
@@ -50,7 +50,7 @@ def _is_inside(effect: Effect, spans: Intervals, kind: WindowKind) -> bool:
 @dataclass(frozen=True, slots=True)
 class Requirement:
     settings: ControlSettings
-    subject: Subject = Subject()
+    subject: CheckedPart = CheckedPart()
     shared: bool = False
     """True if it is enough that any check of the scenario detects the control."""
     obstacle: str = ""

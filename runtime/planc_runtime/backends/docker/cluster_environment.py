@@ -19,7 +19,7 @@ from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
-from planc_runtime.backend_support.node_inspection import Subject
+from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.backends.docker import (
     capabilities,
     host_command_server,
@@ -440,7 +440,7 @@ class DockerWorld(WatchedWorld):
 
     async def _inspect(self, name: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
         node = self._nodes[name]
-        subject = Subject(node.pid, node.volumes())
+        subject = InspectedNode(node.pid, node.volumes())
         return await node.files.access.in_thread(operation, subject, *arguments)
 
     async def close(self) -> None:

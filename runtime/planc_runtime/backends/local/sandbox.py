@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.backend_support.inspection_server import InspectionServer
-from planc_runtime.backend_support.node_inspection import Subject
+from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.sandboxes import FEATURE
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
@@ -62,7 +62,7 @@ class LocalSandbox:
         _remove(self._store)
 
     async def _inspect(self, node: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
-        subject = Subject(self._pid_of(node), {"/": self.root}, self._changes)
+        subject = InspectedNode(self._pid_of(node), {"/": self.root}, self._changes)
         return await asyncio.to_thread(operation, subject, *arguments)
 
 

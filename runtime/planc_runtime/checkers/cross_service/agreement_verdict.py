@@ -28,7 +28,7 @@ _DOUBTS = {
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class ComparedPart:
     """One key, or the whole collections."""
 
     calls: tuple[str, str]
@@ -39,7 +39,7 @@ class Subject:
 
 
 def agreement_verdict(
-    subjects: Sequence[Subject],
+    subjects: Sequence[ComparedPart],
     within: float,
     faults: Sequence[FaultWindow],
     *,
@@ -102,7 +102,7 @@ def agreement_verdict(
     return Verdict(Result.INCONCLUSIVE, measured, data=data, kind=ResultKind.FIELDS_NOT_COMPARED)
 
 
-def _lines(subject: Subject, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:
+def _lines(subject: ComparedPart, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:
     comparison = subject.comparison
     differences = comparison.differences
     since = min(each.since for each in differences)
@@ -122,7 +122,7 @@ def _lines(subject: Subject, faults: Sequence[FaultWindow], keyed: bool) -> Iter
     yield f"  {period}: {faults_around(since, comparison.read_at or since, faults)}"
 
 
-def _results(subject: Subject) -> str:
+def _results(subject: ComparedPart) -> str:
     first, second = (
         f"{call} returned {_shown(values)}"
         for call, values in zip(subject.calls, subject.comparison.values, strict=True)
@@ -136,7 +136,7 @@ def _shown(values: Values) -> str:
     )
 
 
-def _data(failed: Sequence[Subject]) -> dict[str, Any]:
+def _data(failed: Sequence[ComparedPart]) -> dict[str, Any]:
     operations = [e.operation for e in failed[:_LISTED] if e.operation and e.operation.index >= 0]
     data: dict[str, Any] = {"violations": {"differs": len(failed)}}
     if operations:

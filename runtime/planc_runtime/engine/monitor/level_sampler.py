@@ -32,7 +32,7 @@ _POLL, _POLLS = 0.1, 10
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class SampledLevel:
     """What a sample is of. One statement in a `for` loop can have several subjects."""
 
     text: str
@@ -42,7 +42,7 @@ class Subject:
 
 @dataclass(frozen=True, slots=True)
 class LevelSample:
-    subject: Subject
+    subject: SampledLevel
     values: tuple[float, ...]
     """One number, or one for each node. It is empty if there is a flaw."""
     lives: dict[str, tuple[int, bool]]
@@ -59,7 +59,7 @@ class LevelSampler:
     observer: Observer
 
     async def read_lowest(
-        self, value: Any, previous: Callable[[Subject], tuple[float, ...]]
+        self, value: Any, previous: Callable[[SampledLevel], tuple[float, ...]]
     ) -> LevelSample:
         """Watch a value of nodes briefly if it has grown, since connections may be closing."""
         sample = await self.read(value)
@@ -91,7 +91,7 @@ class LevelSampler:
         leaves = tuple(each for each in subexpressions(value) if not tuple(each.parts()))
         is_stored = not nodes and all(isinstance(each, NamedValue) for each in leaves)
         return LevelSample(
-            Subject(text, nodes, _selectors(value, scope)),
+            SampledLevel(text, nodes, _selectors(value, scope)),
             () if flaw else _numbers(text, found),
             {e.machine: (e.starts, e.state in UP) for e in nodes or self.topology.nodes()},
             leaves if is_stored else None,

@@ -14,7 +14,7 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.cross_service.agreement import Comparison, Difference
-from planc_runtime.checkers.cross_service.agreement_verdict import Subject, agreement_verdict
+from planc_runtime.checkers.cross_service.agreement_verdict import ComparedPart, agreement_verdict
 from planc_runtime.checkers.cross_service.appearance_verdict import appearance_verdict
 from planc_runtime.checkers.cross_service.appearances import (
     Request,
@@ -467,11 +467,11 @@ class CrossServiceChecks:
             )
         columns: dict[str, None] = {}
         fields = FieldEvidence(partial(sent_operations, self.oplog, self.phases))
-        keyed, subjects, compared = wanted.each is not None, list[Subject](), list[Pair]()
+        keyed, subjects, compared = wanted.each is not None, list[ComparedPart](), list[Pair]()
         for first, second, last in calls.values():
             is_shared = partial(fields.is_shared, first, second)
             comparison = Comparison(since, within, columns, is_shared, is_queued=keyed)
-            subjects.append(Subject(_names(first, second), comparison, last))
+            subjects.append(ComparedPart(_names(first, second), comparison, last))
             compared.append(Pair(first, second, comparison))
         if self.pace.is_on:
             # A cache is most likely stale after an unknown outcome, and its entries expire.
@@ -619,7 +619,7 @@ def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
     return replace(verdict, measured=measured, remarks=[SLOW_PASS])
 
 
-def _is_unknown(subject: Subject) -> bool:
+def _is_unknown(subject: ComparedPart) -> bool:
     return subject.operation is not None and subject.operation.outcome is Outcome.UNKNOWN
 
 

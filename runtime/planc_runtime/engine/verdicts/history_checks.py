@@ -280,8 +280,10 @@ class HistoryChecks:
         clusters = dict.fromkeys(
             [*(each.on.name for each in self.phases.workloads), *self.oplog.call_histories]
         )
+        if len(clusters) <= 1:
+            return verdict
         began = min((o.invoked for history in histories for o in history), default=0.0)
-        for cluster in clusters if len(clusters) > 1 else ():
+        for cluster in clusters:
             nodes = {node.display_name for node in self.topology.nodes_of(cluster)}
             own = [History([o for o in each if o.cluster == cluster]) for each in histories]
             restarts = [

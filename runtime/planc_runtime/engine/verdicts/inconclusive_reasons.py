@@ -200,7 +200,9 @@ class InconclusiveReasons:
     def _missing_columns(self) -> Iterator[Reason]:
         """Yield a reason if the plan reads a column that its query does not return."""
         loads = {each.name for each in self.phases.workloads if each.client.over == "sql"}
-        for operation in self.oplog.history if loads else ():
+        if not loads:
+            return
+        for operation in self.oplog.history:
             if operation.workload in loads and operation.error_class is ReplyClass.MISSING_COLUMN:
                 text = f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
                 yield Reason(kind=ResultKind.MISSING_COLUMN, text=text)

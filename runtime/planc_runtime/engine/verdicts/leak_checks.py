@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from planc_runtime.checkers.growth_trend import Trend, trend_of
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.monitor.level_sampler import LevelSample, LevelSampler, Subject
+from planc_runtime.engine.monitor.level_sampler import LevelSample, LevelSampler, SampledLevel
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.history.verdict import Result, Verdict
@@ -101,14 +101,14 @@ class LeakChecks:
     time_limit: TimeLimit
     taken: int = 0
     """The number of samples so far."""
-    _open: dict[tuple[SourceLocation | None, Subject], _Series] = field(default_factory=dict)
+    _open: dict[tuple[SourceLocation | None, SampledLevel], _Series] = field(default_factory=dict)
     _ends: dict[object, _Series] = field(default_factory=dict)
     """The last sample of each finished loop. A leak may lie between the runs of an inner loop."""
 
     async def sample(
         self, location: SourceLocation | None, expectation: LevelsOff, *, may_wait: bool
     ) -> None:
-        def previous(subject: Subject) -> tuple[float, ...]:
+        def previous(subject: SampledLevel) -> tuple[float, ...]:
             series = self._open.get((location, subject))
             return series.samples[-1].values if series else ()
 

@@ -27,13 +27,17 @@ def untested_replacements(
     loads = (load for block in phases.blocks for load in block.loads)
     balanced = {load.name for load in loads if "" in load.nodes}
     clusters = {each.name: each.on.name for each in phases.workloads if each.name in balanced}
+    if not clusters:
+        return
     spans: dict[str, tuple[float, float]] = {}
-    for o in oplog.history if clusters else ():
+    for o in oplog.history:
         if cluster := clusters.get(o.workload or ""):
             first, last = spans.get(cluster, (inf, -inf))
             spans[cluster] = min(first, o.invoked), max(last, o.invoked)
+    if not spans:
+        return
     problems: dict[str, list[str]] = {}
-    for fault in faults.all if spans else ():
+    for fault in faults.all:
         record = fault.record
         replaces = FAULTS[fault.kind].category == "pod" or fault.kind in VERSION_CHANGES
         found = []

@@ -84,7 +84,9 @@ class FieldEvidence:
     def _returned(self) -> dict[Hashable, set[str]]:
         found: dict[Hashable, set[str]] = {}
         for client, each in self._sent():
-            for row in records_in(each.value) if each.succeeded else ():
+            if not each.succeeded:
+                continue
+            for row in records_in(each.value):
                 found.setdefault((client, each.f, canonical(list(each.args))), set()).update(row)
         return found
 
