@@ -470,3 +470,18 @@ def test_the_text_of_users_stays_text_in_the_report(text):
     assert html.count("<h1>") == 1
     assert "`expect p99 latency < 1s`" in report.partition("## Skipped checks")[2]
     assert "not checked: `expect p99 latency < 1s`" in terminal_summary(stats, [base])
+
+
+def test_an_advisory_with_the_symptom_of_a_finding_is_not_offered_for_acceptance():
+    def summary(broken):
+        def rule(trial):
+            return TrialResult("failed", (LOST,)) if place(trial) in broken else PASSED
+
+        return hunt(rule, 3, plan=OPENING_PLAN)[2]
+
+    assert "to accept it" in summary({"db forgets its connections"})
+    for each in Path("plans").rglob("*.plan"):
+        each.unlink()
+    both = summary({"db forgets its connections", "db restarts"})
+    assert "to accept it" not in both
+    assert "has the same symptom, so fix that before you accept this" in both

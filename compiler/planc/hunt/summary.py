@@ -14,11 +14,12 @@ from planc.diff.render.markdown import code, plain
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.exit_rule import Gap, exit_status, gaps
+from planc.hunt.failure_signature import symptom_of
 from planc.hunt.finding_store import Finding
 from planc.hunt.markdown_text import as_text
 from planc.hunt.opening_rounds import Outcome
 from planc.hunt.plurals import plural
-from planc.hunt.points.coverage import overall_statement
+from planc.hunt.points.coverage import describe_trial, overall_statement
 from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
@@ -45,7 +46,7 @@ _GAPS = {
     Gap.NOTHING_JUDGED: "no check has decided after a fault",
     Gap.UNEXPLAINED_FAILURE: "a failure could not be confirmed",
     Gap.UNDECIDED_RUN: "a schedule under tolerated faults gave no verdict",
-    Gap.UNDECIDED_POINT: "a trial at a failure point was; see the report",
+    Gap.UNDECIDED_POINT: "a trial at a failure point gave no verdict",
 }
 
 
@@ -98,7 +99,7 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
     # These lines are not wrapped, because users copy from them.
     for standing in Standing:
         for entry in stats.entries(standing):
-            first, *advice = map(plain, _describe_entry(entry))
+            first, *advice = map(plain, _describe_entry(entry, stats))
             yield from (f"{standing.value}: {first}", *(f"  {each}" for each in advice))
     yield from _wrapped(_conclusion(stats))
 
@@ -135,7 +136,7 @@ def summary_lines(
         yield conclusion
 
 
-def _describe_entry(entry: Finding) -> Iterator[str]:
+def _describe_entry(entry: Finding, stats: HuntStats) -> Iterator[str]:
     """Yield a line on a saved failure, and then what the user has said or can do about it."""
     occasions = f" {', or '.join(entry.occasions)}" if entry.occasions else ""
     path = f": {entry.plan.path}" if entry.plan.path else ""
@@ -146,7 +147,20 @@ def _describe_entry(entry: Finding) -> Iterator[str]:
     elif advisory := entry.advisory:
         reason = f"; its reason: {advisory.accepted}" if advisory.accepted else ""
         yield f"{advisory.name}: {advisory.description}{reason}"
-        yield from advisory.advice()
+        if not advisory.accepted and (twin := _finding_like(entry, stats)) is not None:
+            yield f"{twin.plan.path} has the same symptom, so fix that before you accept this"
+        else:
+            yield from advisory.advice()
+
+
+def _finding_like(advisory: Finding, stats: HuntStats) -> Finding | None:
+    """Return a broken promise that may be all that an advisory shows."""
+
+    def symptom(entry: Finding) -> object:
+        return entry.trial.base.services, symptom_of(entry.violation, entry.trial.base)
+
+    findings = stats.entries(Standing.FINDING, Standing.KNOWN_BUG)
+    return next((each for each in findings if symptom(each) == symptom(advisory)), None)
 
 
 def _skipped_checks(bases: Sequence[BaseScenario]) -> Iterator[tuple[str, str]]:
@@ -222,7 +236,9 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
     # An episode that has a cluster of its own is also one of the runs.
     for excuse, count in (episodes | stats.excused_runs).items():
         yield f"{count} undecided {excuse.value}, which does not affect the exit status"
-    at_points = sum(e.count(TrialOutcome.INCONCLUSIVE) - e.undecided_trials for e in stats.points)
+    at_points = sum(
+        e.count(TrialOutcome.INCONCLUSIVE) - len(e.undecided_trials) for e in stats.points
+    )
     if at_points and not stats.only_points:
         yield (
             f"{plural(at_points, 'trial')} at points without a verdict, which does not affect the "
@@ -237,12 +253,13 @@ def _conclusion(stats: HuntStats) -> str:
         return "nothing could run"
     if gap is Gap.INCOMPLETE_OPENING:
         seconds = 5 * math.ceil(stats.opening.seconds_needed / 5 or 1)
-        missing = plural(len(stats.opening.missing()), "more incident")
+        count = len(stats.opening.missing())
         if status == FINDINGS:
             # `--first` may have ended the hunt, and then more time would not help.
-            return f"the opening is incomplete: it has {missing}"
+            return f"the opening is incomplete: it has not judged {plural(count, 'incident')}"
         return (
-            f"the opening is incomplete: it needs about {seconds} s for {missing}; "
+            f"the opening is incomplete: it needs about {seconds} s for "
+            f"{plural(count, 'more incident')}; "
             "raise `--for` or `--runs`"
         )
     if status == FINDINGS:
@@ -255,6 +272,11 @@ def _conclusion(stats: HuntStats) -> str:
         return "no promise of the plans was broken" if stats.findings else "nothing was found"
     if gap is Gap.NOTHING_JUDGED and not (stats.outcomes or stats.only_points):
         return "no schedule has run; allow more time with `--for`"
+    if gap is Gap.UNDECIDED_POINT:
+        subject = next(each for each in stats.points if each.undecided_trials)
+        trial = subject.undecided_trials[0]
+        what = describe_trial(trial, subject.points[trial.point])
+        return f"the hunt is inconclusive, because {_GAPS[gap]}: {trial.reason} ({what})"
     is_late = gap is Gap.INCOMPLETE_POINTS and any(each.is_cut_short for each in stats.points)
     advice = "; allow more time with `--for`" if is_late else ""
     return f"the hunt is inconclusive, because {_GAPS[gap]}{advice}"
@@ -279,7 +301,7 @@ def markdown_report(
         if entries := stats.entries(standing):
             lines += ["", f"## {heading}", ""]
         for entry in entries:
-            first, *advice = map(as_text, _describe_entry(entry))
+            first, *advice = map(as_text, _describe_entry(entry, stats))
             lines += [f"- {first}", *(f"  - {each}" for each in advice)]
     if checks := dict.fromkeys((*_skipped_checks(bases), *_skipped_at_points(stats))):
         lines += ["", "## Skipped checks", ""]

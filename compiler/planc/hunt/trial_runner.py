@@ -102,8 +102,8 @@ class TrialRunner:
             measured = f"its process was stopped after {limit:.0f} s without a result"
             result = result.as_hang(measured)
         elif result.verdict == "interrupted":
-            cause = "an interrupt" if self._executor.stops else "the end of the hunt"
-            result = replace(result, reason=f"{cause} ended it after {seconds:.1f} s")
+            cause = "was interrupted" if self._executor.stops else "ended"
+            result = replace(result, reason=f"it had run for {seconds:.1f} s when the hunt {cause}")
         return replace(result, seconds=seconds)
 
     def record(self, trial: Trial, result: TrialResult, purpose: RunPurpose) -> None:

@@ -208,7 +208,7 @@ def test_an_undecided_trial_says_why_and_a_busy_host_repeats_it_once(
 
     load = hunt.stage.coverage[1]
     assert ({each.undecided for each in load.trials}, next(rest, None)) == ({None, why}, None)
-    assert load.undecided_trials == counted
+    assert len(load.undecided_trials) == counted
     assert load.is_complete == (why in (None, Undecided.UNCLAIMED_FAULT))
 
 

@@ -138,7 +138,10 @@ def _parser() -> Parser:
     parser.option("--corpus", type=Path, metavar="DIR",
                   help="folder with which a hunt continues where the last one ended")  # fmt: skip
     parser.option(
-        "--save", type=Path, metavar="DIR", help="folder for findings (default: plans/found)"
+        "--save",
+        type=Path,
+        metavar="DIR",
+        help="folder for findings (default: plans/found, or next to a plan with services)",
     )
     kubernetes_options.add_options(parser)
     return parser

@@ -85,11 +85,11 @@ class PointCoverage:
         return sum(map(self.count, _DECIDED))
 
     @property
-    def undecided_trials(self) -> int:
+    def undecided_trials(self) -> list[PointTrial]:
         """The trials of tolerated faults that have no verdict, although the host was not busy."""
         excused = (*_EXCUSED, Undecided.BUSY_HOST)
         doubtful = (each for each in self.trials if each.outcome is TrialOutcome.INCONCLUSIVE)
-        return sum(each.undecided not in excused for each in doubtful)
+        return [each for each in doubtful if each.undecided not in excused]
 
     @property
     def passed_earlier(self) -> int:
@@ -270,9 +270,10 @@ def overall_statement(subjects: Sequence[PointCoverage]) -> str:
     """Return one line for a hunt of which the points are only a part."""
     trials = [trial for each in subjects for trial in each.trials]
     decided = [each for each in trials if each.outcome in _DECIDED]
-    complete = sum(each.is_complete for each in subjects)
+    relevant = [each for each in subjects if each.points or not each.is_complete]
+    complete = sum(each.is_complete for each in relevant)
     parts = [
-        f"failure points: complete for {complete} of {len(subjects)} operations and starts, "
+        f"failure points: complete for {complete} of {len(relevant)} operations and starts, "
         f"with {len(decided)} of {plural(len(trials), 'known trial')}"
     ]
     parts[0] = ", ".join([parts[0], *_other_counts(subjects, with_failures=False)])
