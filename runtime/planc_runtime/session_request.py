@@ -21,6 +21,9 @@ TERMINAL_VARIABLE = "PLANC_TERMINAL"
 """Set in the environment of a session if the runner can hand its terminal to a debugger."""
 JUNIT_VARIABLE = "PLANC_JUNIT"
 """It is set for the test command of a workload, whose pytest must not run plans in turn."""
+TMPDIR_VARIABLE = "PLANC_NODE_TMPDIR"
+"""The `TMPDIR` of a session's nodes and commands on `local`. Builds keep the usual one, because
+other sessions use what they make."""
 ANY_CHECK = 0
 """The value of `stop_at` that ends a scenario at its first violation, including an exit."""
 _PREFIX = "planc_"

@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from enum import IntEnum
 
 from planc.hunt.host_load import Reading
-from planc.hunt.trial_result import NOT_STARTED, TrialResult
+from planc.hunt.trial_result import NOT_STARTED, UNFINISHED, TrialResult
 from planc.runner.violation_classification import SAFETY
 from planc_vocabulary.system_calls.resources import usable_cpus
 
@@ -73,6 +73,8 @@ class Admission:
         self._memory_without_runs = self._readings[0].memory
         self._limit = math.inf
         """The number of concurrent runs. It falls after an overload and then recovers slowly."""
+        self._can_start: dict[str, bool] = {}
+        """For each scenario, whether a cluster has started. False if one has failed to alone."""
 
     @contextmanager
     def slot(
@@ -102,13 +104,25 @@ class Admission:
         alone: bool,
         may_repeat: bool = True,
         priority: Priority = Priority.NORMAL,
+        scenario: str | None = None,
+        on_failed_start: Callable[[TrialResult], None] = lambda _: None,
     ) -> TrialResult:
-        """Execute a run in its turn. Repeat it alone if the others may have made it fail."""
+        """Execute a run in its turn. Repeat it alone if the others may have made it fail.
+
+        A cluster that does not start says nothing about faults. Its run is repeated even without
+        `may_repeat`, if it names a `scenario` that may be able to start.
+        """
         with self.slot(alone=alone, cancelled=cancelled, priority=priority) as slot:
             if slot is None:
                 return TrialResult(NOT_STARTED)
             result = start()
             slot.is_overloaded = result.is_overloaded
+        if scenario is not None:
+            # Until a run has ended, the others that execute may have started their clusters.
+            if result.failed_to_start and self._can_start.get(scenario, slot.peak > 1):
+                on_failed_start(result)
+                return self._start_again(start, cancelled, scenario, result)
+            self._record_start(scenario, result)
         is_crowded = may_repeat and slot.peak > 1 and result.is_overloaded
         # No lack of CPU time excuses a violation of safety.
         is_certain = any(each.concern == SAFETY for each in result.violations)
@@ -122,6 +136,25 @@ class Admission:
         again = "it did not fail alone" if is_finished else "there was no time to repeat it alone"
         reason = f"{outcome} while other runs overloaded the host, and {again}"
         return replace(result, verdict="inconclusive", violations=(), reason=reason)
+
+    def _start_again(
+        self,
+        start: Callable[[], TrialResult],
+        cancelled: Callable[[], bool],
+        scenario: str,
+        failed: TrialResult,
+    ) -> TrialResult:
+        repeated = self.run(start, cancelled, alone=True, may_repeat=False)
+        self._record_start(scenario, repeated)
+        # The end of the hunt must not hide that no cluster has ever started.
+        is_open = repeated.verdict in UNFINISHED and not self._can_start.get(scenario)
+        return failed if is_open else repeated
+
+    def _record_start(self, scenario: str, result: TrialResult) -> None:
+        if result.failed_to_start:
+            self._can_start.setdefault(scenario, False)
+        elif result.rounds or result.verdict in ("passed", "failed", "inconclusive"):
+            self._can_start[scenario] = True
 
     def sample(self) -> None:
         """Take a reading if one is due. Running and waiting runs call this regularly."""

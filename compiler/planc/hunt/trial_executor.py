@@ -22,6 +22,7 @@ from planc.hunt.host_load import HostLoad
 from planc.hunt.opening_rounds import is_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
+from planc.hunt.temporary_folders import hunt_tmpdir, run_tmpdir
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import (
     NOT_STARTED,
@@ -80,13 +81,15 @@ class LocalTrialExecutor:
         backend: str = "sim",
         admission: Admission | None = None,
         allow_hosts: Sequence[str] = (),
+        tmpdir: Path | None = None,
     ) -> None:
+        self._tmpdir = tmpdir
         self._admission = admission
         self.backend = backend
         self._allow_hosts = tuple(allow_hosts)
         self.stops = 0
         self.on_notice: Callable[[str], None] = lambda _: None
-        """Receives the news of builds, from the thread of their run."""
+        """Receives the news of builds and of repeated starts, from the thread of their run."""
         has_conftest = (project.root / "conftest.py").exists()
         self._without_pytest = backend in ("sim", "local") and not has_conftest
         self._project = project
@@ -136,8 +139,7 @@ class LocalTrialExecutor:
         self, trial: Trial, plan: PlanFile, request: RunRequest, path: Path, cancel: Cancel
     ) -> TrialResult:
         assert trial.exploration is not None
-        # A run that cannot start must not appear to have repeated the trials of the one before.
-        trial.exploration.model_copy(update={"batch": [], "is_verified": False}).write(path)
+        _write_exploration(trial.exploration, path)
         request = replace(request, points=str(path.absolute()))
         result = self._run_any_way(trial, plan, request, False, cancel)
         return replace(result, exploration=Exploration.read(path))
@@ -147,8 +149,7 @@ class LocalTrialExecutor:
     ) -> TrialResult:
         direct = replace(request, direct=self._without_pytest)
         result = self._run(trial, plan, direct, is_replay, cancel)
-        has_begun = request.points is not None and Exploration.read(Path(request.points)).batch
-        if self._without_pytest and result.verdict == "error" and not has_begun:
+        if self._without_pytest and result.verdict == "error" and not _has_begun_trials(request):
             # The trial may need the project's pytest settings, such as `pythonpath`.
             result = self._run(trial, plan, request, is_replay, cancel)
             self._without_pytest = result.verdict == "error"
@@ -194,7 +195,17 @@ class LocalTrialExecutor:
             # A repetition must not replace the logs of a violation that it does not reproduce.
             is_first = not next(attempts)
             reports = request.reports if is_first else request.reports.with_name("again")
-            return self._execute(trial, plan, replace(request, reports=reports), is_replay, on_tick)
+            if not is_first and trial.exploration is not None and request.points is not None:
+                _write_exploration(trial.exploration, Path(request.points))
+            attempt = replace(request, reports=reports)
+            result = self._execute(trial, plan, attempt, is_replay, on_tick)
+            if result.failed_to_start and _has_begun_trials(request):
+                return replace(result, failed_to_start=False)
+            return result
+
+        def on_failed_start(result: TrialResult) -> None:
+            reason = result.reason.partition("\n")[0]
+            self.on_notice(f"repeating a run whose cluster did not start: {reason}")
 
         return admission.run(
             start,
@@ -203,26 +214,39 @@ class LocalTrialExecutor:
             alone=is_replay and trial.script is None and episode is None,
             may_repeat=trial.exploration is None and episode is None,
             priority=_priority(trial),
+            scenario=trial.base.location,
+            on_failed_start=on_failed_start,
         )
 
     def _execute(
         self, trial: Trial, plan: PlanFile, request: RunRequest, is_replay: bool, cancel: Cancel
     ) -> TrialResult:
         watchdog = RunWatchdog(cancel, self.backend, self.on_notice)
-        session = watchdog.session = self._runner.session(request, watchdog)
-        self._sessions[session] = is_replay
-        try:
-            if self.stops > is_replay or cancel(0.0):
-                return TrialResult(NOT_STARTED)
-            result = session.run()
-        finally:
-            del self._sessions[session]
+        with run_tmpdir(self._tmpdir) as tmpdir:
+            request = replace(request, node_tmpdir=tmpdir)
+            session = watchdog.session = self._runner.session(request, watchdog)
+            self._sessions[session] = is_replay
+            try:
+                if self.stops > is_replay or cancel(0.0):
+                    return TrialResult(NOT_STARTED)
+                result = session.run()
+            finally:
+                del self._sessions[session]
         if result.interrupted:
             return read_interrupted_run(trial, plan, request.reports)
         if not result.outcomes:
             return TrialResult("error", reason=result.progress.error or "pytest could not run")
         outcome = result.outcomes[-1]
         return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
+
+
+def _write_exploration(exploration: Exploration, path: Path) -> None:
+    # A run that cannot start must not appear to have repeated the trials of the one before.
+    exploration.model_copy(update={"batch": [], "is_verified": False}).write(path)
+
+
+def _has_begun_trials(request: RunRequest) -> bool:
+    return request.points is not None and bool(Exploration.read(Path(request.points)).batch)
 
 
 def _priority(trial: Trial) -> Priority:
@@ -270,6 +294,7 @@ def local_executor(
     # The scratch folder is inside the project, so that pytest finds the project's settings.
     with (
         scratch_dir(project.reports(None), "hunt-") as scratch,
+        hunt_tmpdir(backend) as tmpdir,
         ForkServerExecutor(project.root) as runner,
     ):
-        yield LocalTrialExecutor(project, runner, scratch, backend, admission, allow_hosts)
+        yield LocalTrialExecutor(project, runner, scratch, backend, admission, allow_hosts, tmpdir)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
 from planc.config import load_config
-from planc_runtime.session_request import REQUEST_OPTION, SessionRequest
+from planc_runtime.session_request import REQUEST_OPTION, TMPDIR_VARIABLE, SessionRequest
 from planc_vocabulary import run_budget
 from planc_vocabulary.startup_tuning import session_variables
 from planc_vocabulary.system_calls.paths import relative_path
@@ -39,6 +39,8 @@ class RunRequest(SessionRequest):
     ignore_xfail: bool = False
     exchanged: Sequence[Path] = ()
     """Files that the session changes, which go to a runner and come back."""
+    node_tmpdir: Path | None = None
+    """See `TMPDIR_VARIABLE`."""
 
     def environment(self) -> dict[str, str]:
         overrides = session_variables(self.hash_seed)
@@ -48,6 +50,8 @@ class RunRequest(SessionRequest):
             overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": ""}
         if budget := load_config(self.root).budget:
             overrides[run_budget.VARIABLE] = run_budget.encode(budget)
+        if self.node_tmpdir is not None:
+            overrides[TMPDIR_VARIABLE] = str(self.node_tmpdir)
         if self.python_path:
             inherited = os.environ.get("PYTHONPATH", "")
             overrides["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))

@@ -47,6 +47,12 @@ class FaultEvent(Event):
 
 
 @dataclass(frozen=True, slots=True)
+class ScenarioEvent(Event):
+    phase: str
+    """One of "setup", "drive", "heal", "check" and "done"."""
+
+
+@dataclass(frozen=True, slots=True)
 class WorkloadEvent(Event):
     name: str
     phase: str
@@ -115,6 +121,8 @@ def _parse(line: str) -> Event:
                 name=get("name", ""),
                 targets=tuple(get("targets") or ()),
             )
+        case "scenario":
+            return ScenarioEvent(kind, t, get("phase", ""))
         case "workload":
             return WorkloadEvent(kind, t, get("name", ""), get("phase", ""))
         case "round":

@@ -10,7 +10,14 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.results import progress_messages
-from planc_runtime.results.events import Event, FaultEvent, StatusEvent, last_event, read_events
+from planc_runtime.results.events import (
+    Event,
+    FaultEvent,
+    ScenarioEvent,
+    StatusEvent,
+    last_event,
+    read_events,
+)
 from planc_runtime.results.json_record import read_record
 from planc_runtime.results.manifest import RunManifest, begin_run, read_manifest
 from planc_runtime.results.run_summary import RunSummary
@@ -45,7 +52,8 @@ def test_a_result_without_a_verdict_is_an_error() -> None:
 
 def test_events_are_typed_and_a_partial_line_is_ignored(tmp_path: Path) -> None:
     events = [
-        {"kind": "scenario", "t": 0, "version": 2},
+        {"kind": "scenario", "t": 0, "phase": "setup", "version": 2},
+        {"kind": "other", "t": 0},
         {"kind": "status", "t": 1, "node": "n1", "role": "leader", "fields": {"term": 1}},
         {"kind": "fault", "t": 2, "id": "f1", "phase": "start", "trouble": "crash",
          "name": "crash n1", "targets": ["n1"]},
@@ -54,7 +62,8 @@ def test_events_are_typed_and_a_partial_line_is_ignored(tmp_path: Path) -> None:
     (tmp_path / "events.jsonl").write_text(lines + '{"kind": "sta')
     fault = FaultEvent("fault", 2, "f1", "start", "crash", "crash n1", ("n1",))
     status = StatusEvent("status", 1, "n1", "leader", {"term": 1})
-    assert list(read_events(tmp_path)) == [Event("scenario", 0), status, fault]
+    setup = ScenarioEvent("scenario", 0, "setup")
+    assert list(read_events(tmp_path)) == [setup, Event("other", 0), status, fault]
     assert last_event(tmp_path) == fault
 
 

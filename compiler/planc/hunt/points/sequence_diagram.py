@@ -52,10 +52,13 @@ def sequence_diagram(coverage: PointCoverage) -> str:
         for name, x in lanes.items()
     ]
     parts += _arrow("sends the request", lanes[CLIENT], lanes[entry], _HEAD + 8) if entry else ()
+    # A start can have tens of thousands of points, of which few have trials.
+    with_trials = {each.point for each in coverage.trials}
     for index, point in enumerate(points):
-        y, outcome = top + _ROW * index + 8, coverage.outcome_at(index)
+        trials = coverage.trials_at(index) if index in with_trials else []
+        outcome = coverage.outcome_at(index) if trials else TrialOutcome.SKIPPED
         style, sign = _MARKS.get(outcome, _UNTRIED)
-        x, trials = lanes[point.node], coverage.trials_at(index)
+        x, y = lanes[point.node], top + _ROW * index + 8
         details = "".join(f"\n{describe_trial(each, point)}: {each.outcome}" for each in trials)
         parts += [
             f'<g data-outcome="{style}"><title>{html_text(f"{point}{details}")}</title>',

@@ -11,6 +11,7 @@ from pathlib import Path
 from planc_runtime.backend_support.launch import binary_lookup, node_coverage
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, Placement
+from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary import project_environment
 
 _ROOT = Path(__file__).resolve().parents[3]
@@ -52,7 +53,9 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
     Pytest's variables are removed, because many programs behave differently under test.
     """
     parent_env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
-    env = {**parent_env, **launch.env, **_search_variables(launch)}
+    # A sandbox has its own copy of the usual folder.
+    temporary = temporary_variables() if launch.sandbox is None else {}
+    env = {**parent_env, **temporary, **launch.env, **_search_variables(launch)}
     env.setdefault("PYTHONUNBUFFERED", "1")
     if launch.sandbox is not None and launch.cwd is not None:
         env["PWD"] = str(launch.cwd)
@@ -69,6 +72,12 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
         inherited = [env["PYTHONPATH"]] if env.get("PYTHONPATH") else []
         env["PYTHONPATH"] = os.pathsep.join(path + inherited)
     return env
+
+
+def temporary_variables() -> dict[str, str]:
+    """Return the `TMPDIR` that keeps this session's programs apart from others', if it has one."""
+    folder = os.environ.get(TMPDIR_VARIABLE)
+    return {"TMPDIR": folder} if folder else {}
 
 
 def _search_variables(launch: Launch) -> dict[str, str]:

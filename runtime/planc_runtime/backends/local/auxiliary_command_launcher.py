@@ -66,7 +66,8 @@ class CommandLauncher:
         """
         launch, (name, *arguments) = command.launch, command.argv
         if launch is None:
-            env, folder = {**os.environ, **command.env}, Path.cwd()
+            env = {**os.environ, **command_line.temporary_variables(), **command.env}
+            folder = Path.cwd()
         else:
             # The command is not part of the node, so its coverage is not measured.
             launch = replace(launch, coverage=False)
