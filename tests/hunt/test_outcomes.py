@@ -188,6 +188,7 @@ def test_a_failure_that_never_recurs_is_saved_with_its_whole_schedule() -> None:
     [finding] = hunt(executor).findings
     assert finding.trial.schedule == executor.trials[0].schedule
     assert "It failed once, but in none of 10 replays." in saved()[0]
+    assert "It does not fail every time" in saved()[0]
 
 
 def test_another_violation_during_shrinking_is_a_finding_too() -> None:

@@ -67,7 +67,7 @@ class EpisodeConfirmation(Confirmation):
                 yield "It failed again only as an advisory, so this is its first form."
                 yield from self._describe_logs()
                 return
-            self.doubt = FLAKY
+            self.doubt, self.has_passed = FLAKY, original.trial in candidates
             tried = plural(len(candidates), "attempt") if candidates[1:] else "the incident alone"
             yield f"It failed once, but not on a new cluster ({tried})."
         yield from self._describe_logs()

@@ -74,6 +74,8 @@ class Confirmation(ABC):
         self.notes: list[str] = []
         self.catches = False
         """Whether it has passed without the planted bug."""
+        self.has_passed = False
+        """Whether a repetition of the text that is saved did not show the failure."""
         self.doubt = ""
         """Why the failure of a test command would be that of the tests, not of the service."""
         self._confirmer = confirmer
@@ -146,6 +148,7 @@ class Confirmation(ABC):
         return outcomes
 
     def _describe_replays(self, outcomes: list[bool]) -> Iterator[str]:
+        self.has_passed = not all(outcomes)
         if not outcomes:
             yield "It was not replayed, because the hunt ended."
         elif not any(outcomes):

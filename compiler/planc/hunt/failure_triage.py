@@ -356,6 +356,7 @@ class Triage:
         occasion = scenario.occasion
         scenario.failure, scenario.signature, scenario.state = failure, signature, State.CONFIRMED
         scenario.notes, scenario.catches = confirmation.notes, confirmation.catches
+        scenario.has_passed = confirmation.has_passed
         self._ledger.update(scenario)
         file = self._ledger.file_of(scenario)
         assert file is not None

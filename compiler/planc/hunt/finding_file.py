@@ -31,6 +31,14 @@ _COMMENT_WIDTH = 96
 _TIMELINE_HEADING = (
     "Times since the scenario began (the plan's `at` counts from the start of the load):"
 )
+_UNRELIABLE = (
+    "It does not fail every time, so a pass proves no fix. Do not mark it with `xfail`, which "
+    "fails a run that passes: mark a scenario that always fails, and delete this one."
+)
+_TIMED = (
+    "Timing varies on real servers, so it may pass without a fix. Mark it with `xfail` only if it "
+    "fails in each of several runs."
+)
 
 
 class State(Enum):
@@ -49,6 +57,8 @@ class Scenario:
     """The decisive log lines of the run that failed."""
     notes: Sequence[str] = ("It failed once, and has not been repeated.",)
     catches: bool = False
+    has_passed: bool = False
+    """Whether a repetition of the saved text did not show the failure."""
     episodes: list[Episode] = field(default_factory=list)
     """The episodes of this hunt that it explains."""
     number: int = 0
@@ -187,7 +197,9 @@ class FindingFile:
             trial, violation = scenario.failure.trial, scenario.failure.violation
             if violation.kind is ResultKind.NOT_SERVING:
                 trial = replace(trial, must_serve=True)
-            allowed = [("fixed-seed", "this seed reproduces the failure")]
+            is_exact = self._store.is_deterministic
+            reason = "this seed reproduces the failure" if is_exact else "it failed with this seed"
+            allowed = [("fixed-seed", reason)]
             if trial.earlier and trial.base.has_checks:
                 allowed.append(("idle-faults", "a hunt does not require each fault to hit"))
             text = print_plan(
@@ -214,30 +226,33 @@ class FindingFile:
             remarks += self.advisory.advice()
         remarks += (f"More scenarios, with other declarations, are in {e}." for e in further)
         heading = [
-            *_account(part[0]),
+            *self._account(part[0]),
             *(line for each in remarks for line in _wrap(each)),
             f"Found by: {self._store.command}",
             f"Replay with: {self.replay_command(part[0])}",
         ]
         comments = [
-            [*(_account(each) if at else ()), SIGNATURE_PREFIX + each.signature.to_json()]
+            [*(self._account(each) if at else ()), SIGNATURE_PREFIX + each.signature.to_json()]
             for at, each in enumerate(part)
         ]
         allowed = [(rule, "as it was found") for rule in rules]
         plans = [*map(self._plan_of, part)]
         return join(plans, comments, self._store.library, self._title, heading, allowed)
 
+    def _account(self, scenario: Scenario) -> Iterator[str]:
+        trial, violation = scenario.failure.trial, scenario.failure.violation
+        yield from textwrap.wrap(f"{headline(violation)} {violation.measured}", _COMMENT_WIDTH)
+        for each in scenario.details:
+            yield from _wrap(each)
+        if scenario.has_passed:
+            yield from _wrap(_UNRELIABLE)
+        elif trial.script is None and not self._store.is_deterministic:
+            yield from _wrap(_TIMED)
+
 
 def headline(violation: TrialViolation) -> str:
     """Return the start of a finding's comment. It identifies the findings without a signature."""
     return f"`{violation.text}` did not hold:"
-
-
-def _account(scenario: Scenario) -> Iterator[str]:
-    violation = scenario.failure.violation
-    yield from textwrap.wrap(f"{headline(violation)} {violation.measured}", _COMMENT_WIDTH)
-    for each in scenario.details:
-        yield from _wrap(each)
 
 
 def _wrap(line: str) -> list[str]:

@@ -62,6 +62,7 @@ class FindingStore:
         self, project: Project, folder: Path | None, command: str, backend: str = "sim"
     ) -> None:
         self.command = command
+        self.is_deterministic = backend == "sim"
         self._backend = backend
         self._project = project
         self._root = project.root.absolute()

@@ -51,6 +51,7 @@ class ScheduleConfirmation(Confirmation):
         yield from self._control_without_bug()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()
+        replayed = self.failure.trial
         outcomes = self._replay(self._replay_count())
         is_smaller = self.failure.trial.schedule != self._original.trial.schedule
         is_same_kind = self.failure.advisory == self._original.advisory
@@ -59,6 +60,7 @@ class ScheduleConfirmation(Confirmation):
             self.failure, self.catches = self._original, False
             yield "This is the original schedule. The other results are those of a smaller one."
         yield from self._describe_replays(outcomes)
+        self.has_passed &= self.failure.trial == replayed
 
     def _replay_count(self) -> int:
         if self.failure.violation.is_runaway or not self._is_thorough:

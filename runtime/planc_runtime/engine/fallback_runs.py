@@ -25,7 +25,17 @@ def run_with_fallback(
     summary, folder = run(first := TriggerFallback())
     missed = first.neighbours
     lacks_fault = any(each.kind is ResultKind.FAULT_NOT_APPLIED for each in summary.reasons)
-    if not (summary.verdict is _INCONCLUSIVE and lacks_fault and missed and all(missed.values())):
+    if not (summary.verdict is _INCONCLUSIVE and lacks_fault and missed):
+        return summary, folder
+    if stranded := [fault for fault, steps in missed.items() if not steps]:
+        summary.remarks[:0] = (
+            f"`{each.describe()}` has no neighbouring step to fall back on, because its own may "
+            "only need more load: let the load run longer, or, if a fix has removed that step, "
+            "name the one that replaces it"
+            for each in stranded
+        )
+        with writing(folder):
+            summary.write(folder)
         return summary, folder
     attempts, wall = list(_attempts(first)), summary.wall
     remarks = [

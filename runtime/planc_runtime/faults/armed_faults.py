@@ -169,8 +169,9 @@ class ArmedFaults:
                 self._miss(armed.fault, _never_came(armed))
                 if self.fallback is not None:
                     has_started = armed.awaits_start and any(e.state in UP for e in armed.subjects)
+                    copies = {label for each in armed.triggers for label in each.copies}
                     self.fallback.note_miss(
-                        armed.fault, armed.label, _seen(armed), has_started=has_started
+                        armed.fault, armed.label, _seen(armed), copies, has_started=has_started
                     )
         for result in results:
             if isinstance(result, Exception):

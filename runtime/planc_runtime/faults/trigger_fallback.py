@@ -7,7 +7,7 @@ any of them. Each therefore gets the fault in a run of its own.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import PurePosixPath
 
@@ -35,12 +35,21 @@ class TriggerFallback:
         return replace(fault, trigger=self.steps.get(fault.location, fault.trigger))
 
     def note_miss(
-        self, fault: Fault, label: str, seen: Mapping[StepPattern, int], *, has_started: bool
+        self,
+        fault: Fault,
+        label: str,
+        seen: Mapping[StepPattern, int],
+        copies: Collection[str] = (),
+        *,
+        has_started: bool,
     ) -> None:
-        """`label` is the trigger's, and `has_started` says that the node has started meanwhile."""
+        """`label` is the trigger's, and `has_started` says that the node has started meanwhile.
+
+        `copies` are the files that were renamed to the one that the trigger names.
+        """
         if (named := fault.trigger) is None:
             return
-        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, label, seen)]
+        steps: list[AtStep | None] = [*_neighbours(fault.kind, named, label, seen, copies)]
         # The body of a scenario creates new statements in each run.
         self.neighbours = {k: v for k, v in self.neighbours.items() if k.location != fault.location}
         self.neighbours[fault] = [None] if has_started and not seen else steps
@@ -59,7 +68,11 @@ def _stem(path: str) -> str:
 
 
 def _neighbours(
-    kind: str, named: AtStep, own_label: str, seen: Mapping[StepPattern, int]
+    kind: str,
+    named: AtStep,
+    own_label: str,
+    seen: Mapping[StepPattern, int],
+    copies: Collection[str],
 ) -> list[AtStep]:
     counts: Counter[tuple[Verb, str]] = Counter()
     for pattern, count in seen.items():
@@ -73,7 +86,10 @@ def _neighbours(
         # The load may have been too short for a compaction. Its routine steps prove nothing then.
         limit = max(_FEW, _RARE_SHARE * requests)
         rare = (step for step, count in counts.items() if count <= limit)
-        counts = Counter({step: counts[step] for step in rare if _is_related(own, *step)})
+        related = [step for step in rare if _is_related(own, *step)]
+        # A copy that replaces the named file has taken over its steps, however often they come.
+        related += (step for step in counts if step[1] in copies)
+        counts = Counter({step: counts[step] for step in related})
     similar = [each for each in counts if each[0].is_message == named.verb.is_message]
     if not similar and requests <= _FEW:
         similar = [*counts]

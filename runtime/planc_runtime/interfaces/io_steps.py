@@ -20,7 +20,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import lru_cache
@@ -189,6 +189,10 @@ class ArmedTrigger(Protocol):
         """The steps of the node while the trigger was armed, with their numbers. They explain a
         trigger that never fired.
         """
+
+    @property
+    def copies(self) -> Set[str]:
+        """The labels of the files that the node has meanwhile renamed to the trigger's file."""
 
     async def release(self, *, refuse: bool = False) -> None:
         """Disarm the trigger, and let a node that is held and still alive continue.

@@ -6,7 +6,10 @@ A mark on one check needs no rule here, because its failure is stored as a resul
 from __future__ import annotations
 
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _STEPS = frozenset({ResultKind.STEP, ResultKind.USER_CODE})
@@ -28,6 +31,20 @@ _AFTER_A_BUG = frozenset(
     }
 )
 """The reasons that only weaken a pass. Any other says that a part of the scenario did not run."""
+_AFTER_AN_OUTAGE = frozenset(
+    {
+        ResultKind.FAULT_NOT_APPLIED,
+        ResultKind.KEY_NEVER_FOUND,
+        ResultKind.NOT_EXECUTED,
+        ResultKind.NOTHING_EVALUATED,
+        ResultKind.STEP,
+        ResultKind.SUITE_UNDECIDED,
+        ResultKind.WORKLOAD_IDLE,
+        ResultKind.WORKLOAD_REJECTED,
+        ResultKind.WORKLOAD_UNANSWERED,
+    }
+)
+"""What becomes of the rest of a scenario once its service is down."""
 
 
 def missed_checks(summary: ScenarioSummary, *, has_expectations: bool) -> str:
@@ -40,14 +57,31 @@ def missed_checks(summary: ScenarioSummary, *, has_expectations: bool) -> str:
     )
     if has_own_violation:
         return ""
+    explained = _AFTER_AN_OUTAGE if _has_fault_caused_outage(summary) else frozenset[ResultKind]()
     for each in summary.expectations:
+        if each.kind in explained:
+            continue
         is_ending = each.kind in _STEPS or each.kind is ResultKind.RUNAWAY
         if each.result is Result.FAILED and is_ending and not each.data.get(IS_CHECK):
             return f"it ended at {each.line}"
         is_unchecked = each.kind in _NEVER_CHECKED or each.concern is Concern.STEP
         if each.result is Result.INCONCLUSIVE and is_unchecked:
             return f"{each.line}: {each.measured}"
-    return next((str(each) for each in summary.reasons if each.kind not in _AFTER_A_BUG), "")
+    harmless = _AFTER_A_BUG | explained
+    return next((str(each) for each in summary.reasons if each.kind not in harmless), "")
+
+
+def _has_fault_caused_outage(summary: ScenarioSummary) -> bool:
+    """Return whether a check has shown that the service was up until a fault, and not after it."""
+    starts = [each.start for each in summary.faults if each.hold is not InjectionStatus.SKIPPED]
+    exits = [each.at for each in summary.exits if not each.cause]
+    if not starts or any(each < min(starts) for each in exits):
+        return False
+    outages = {ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP, ResultKind.NOT_SERVING}
+    if not {SERVES_AGAIN, NEIGHBOURING_STEPS}.isdisjoint(summary.tags):
+        # A hunt states the recovery as an `eventually`. Elsewhere, one may wait for anything.
+        outages.add(ResultKind.MISSED_DEADLINE)
+    return any(e.result is Result.FAILED and e.kind in outages for e in summary.expectations)
 
 
 def narrowing_advice(summary: ScenarioSummary) -> str:

@@ -58,6 +58,13 @@ def test_a_fix_that_writes_a_copy_and_renames_it_passes_at_each_of_its_steps(run
     assert 'passed with `crash db after it renames "orders.new" for 50ms`' in out
 
 
+def test_under_load_it_falls_back_on_the_copy_that_replaces_the_file(run) -> None:
+    status, out = run(LOAD, 'before it writes "orders"')
+
+    assert status == 0, out
+    assert 'passed with `crash db before it writes "orders.new" for 50ms`' in out
+
+
 def test_a_renamed_file_does_not_hide_the_bug(run) -> None:
     status, out = run(
         ONE_ORDER,
@@ -87,6 +94,7 @@ def test_the_routine_steps_of_a_load_do_not_replace_a_compaction_that_never_bega
 
     assert status == 3, out
     assert "fell back" not in out
+    assert "has no neighbouring step to fall back on" in out
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Protocol
 
 from planc_runtime.interfaces.io_steps import IoStep, StepPattern, Trigger
-from planc_vocabulary.io_steps import Moment
+from planc_vocabulary.io_steps import Moment, Verb
 
 QUIET = 0.05
 """Seconds without a step after which the other threads of a held node count as finished.
@@ -42,6 +42,7 @@ class Armed:
     ) -> None:
         self.trigger = trigger
         self.seen: Counter[StepPattern] = Counter()
+        self.copies: set[str] = set()
         self.is_released = False
         self.hold: Hold | None = None
         self._now = now
@@ -55,6 +56,13 @@ class Armed:
         self._last_step = max(self._last_step, step.time)
         if len(self.seen) < _MAX_PATTERNS or step.pattern in self.seen:
             self.seen[step.pattern] += 1
+            if step.verb is Verb.RENAMES and any(map(self._is_own_file, step.texts[1:])):
+                self.copies.add(step.label)
+
+    def _is_own_file(self, path: str) -> bool:
+        own = self.trigger.pattern
+        is_named = not own.verb.is_message and own.label != "*"
+        return is_named and own.matches(own.node, own.verb, [path], "")
 
     def fires_at(self, step: IoStep, content: bytes) -> bool:
         """Count a step at which the node can be held, and return whether it is the wanted one."""

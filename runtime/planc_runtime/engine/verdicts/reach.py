@@ -31,6 +31,8 @@ class OverlapCheck:
 
     oplog: OperationLog
     phases: RunPhases
+    is_required: bool
+    """False for a finding at a point, whose fault may end the load at its first request."""
 
     def exposed(self, verdict: Verdict, workload: Workload | None) -> Verdict:
         """Return the verdict on a property of one workload's keys, or of all keys."""
@@ -45,7 +47,7 @@ class OverlapCheck:
         names = {each.name for each in workloads}
         loads = (load for block in self.phases.blocks for load in block.loads)
         contending = [load.name for load in loads if load.contends and load.name in names]
-        if contending and not count:
+        if self.is_required and contending and not count:
             reason = (
                 f"no two conflicting operations of {contending[0]} overlapped, so no race could "
                 "show: send more operations, with at least two `clients`"

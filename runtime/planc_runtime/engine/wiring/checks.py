@@ -23,6 +23,7 @@ from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
+from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -71,7 +72,8 @@ def build_checks(
         overload_check,
         config.errors,
     )
-    overlaps = OverlapCheck(oplog, phases)
+    is_at_point = NEIGHBOURING_STEPS in (*config.declaration.plan.tags, *config.declaration.tags)
+    overlaps = OverlapCheck(oplog, phases, is_required=not is_at_point)
     cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
     evaluator = ExpectationEvaluator(
         context,
