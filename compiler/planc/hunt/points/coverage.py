@@ -73,9 +73,14 @@ class PointCoverage:
 
     def outcome_at(self, point: int) -> TrialOutcome:
         """A point has passed only if all of its trials have."""
-        outcomes = {each.outcome for each in self.trials_at(point)}
-        ranked = (each for each in _RANKS if each in outcomes)
-        return next(ranked, TrialOutcome.SKIPPED)
+        return _decisive({each.outcome for each in self.trials_at(point)})
+
+    def _outcomes(self) -> dict[int, TrialOutcome]:
+        """Return the outcome of each point with trials, in one pass: there can be thousands."""
+        found: dict[int, set[TrialOutcome]] = {}
+        for each in self.trials:
+            found.setdefault(each.point, set()).add(each.outcome)
+        return {point: _decisive(outcomes) for point, outcomes in found.items()}
 
     def count(self, outcome: TrialOutcome) -> int:
         return sum(each.outcome is outcome for each in self.trials)
@@ -185,7 +190,7 @@ class PointCoverage:
             return "no points besides those of single operations"
         if not self.points:
             return "no points, because no write of its own was seen"
-        outcomes = Counter(map(self.outcome_at, range(len(self.points))))
+        outcomes = Counter(self._outcomes().values())
         covered = sum(outcomes[each] for each in _DECIDED)
         trials = plural(len(self.trials), "trial")
         if self.decided_trials < len(self.trials):
@@ -199,16 +204,17 @@ class PointCoverage:
         if known.points and not self.has_checks:
             yield "its effects (no check concerns them)"
         yield from known.blind_spots
+        by_point = self._outcomes()
         by_reason: dict[str, list[PointTrial]] = {}
         for trial in known.trials:
-            if trial.outcome not in _DECIDED and self.outcome_at(trial.point) not in _DECIDED:
+            if trial.outcome not in _DECIDED and by_point[trial.point] not in _DECIDED:
                 by_reason.setdefault(self.why_undecided(trial), []).append(trial)
         for reason, trials in by_reason.items():
             kinds = {FAULT_NAMES[each.kind] for each in trials}
             which = min(kinds) if len(kinds) == 1 else plural(len(trials), "trial")
             places = [known.points[index] for index in sorted({each.point for each in trials})]
             yield f"{_listed(places)} ({which}: {reason})"
-        if spared := [e for index, e in enumerate(known.points) if not self.trials_at(index)]:
+        if spared := [e for index, e in enumerate(known.points) if index not in by_point]:
             yield f"{_listed(spared)} ({NO_FAULT})"
         if known.background:
             yield f"{_listed(known.background)} (the idle cluster does that too)"
@@ -244,6 +250,10 @@ _RANKS = (
     TrialOutcome.PASSED,
     TrialOutcome.ACCEPTED,
 )
+
+
+def _decisive(outcomes: set[TrialOutcome]) -> TrialOutcome:
+    return next((each for each in _RANKS if each in outcomes), TrialOutcome.SKIPPED)
 
 
 def _is_done(trial: PointTrial, known: Exploration) -> bool:
