@@ -426,3 +426,10 @@ def test_a_hunt_spends_no_schedule_on_a_fault_that_the_backend_lacks() -> None:
     summary = "\n".join(summary_lines(stats, stats.coverage, load()))
     assert "not injected: slow disk: the backend `kubernetes` lacks it" in summary
     assert "simulated" not in summary
+
+
+@pytest.mark.parametrize(("passes", "status"), [(1, 0), (0, 3)])
+def test_a_random_schedule_with_a_thin_history_does_not_turn_a_hunt_red(passes, status):
+    thin = TrialResult("inconclusive", reason="nothing was read back", is_vacuous=True)
+    executor = Executor(lambda _: PASSED if len(executor.trials) <= passes else thin)
+    assert exit_status(hunt(executor, 3)) == status

@@ -12,6 +12,7 @@ from planc.hunt.unclaimed_faults import scheduled_unclaimed
 class Excuse(Enum):
     UNCLAIMED_FAULT = "under a fault that no plan claims"
     IDLE_FAULTS = "because no fault took effect"
+    THIN_HISTORY = "because the generated load left a check nothing to examine"
     BUSY_HOST = "only because the host was busy"
 
 

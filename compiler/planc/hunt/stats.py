@@ -110,7 +110,12 @@ class HuntStats:
 
     def _count_undecided(self, trial: Trial, result: TrialResult) -> None:
         excuse = excuse_for((*trial.earlier, trial), was_host_busy=result.is_overloaded)
-        if excuse := Excuse.IDLE_FAULTS if result.has_only_idle_faults else excuse:
+        if result.has_only_idle_faults:
+            excuse = Excuse.IDLE_FAULTS
+        elif result.is_vacuous and trial.episode is None:
+            # The opening shows whether the plan's own load can feed its checks.
+            excuse = Excuse.THIN_HISTORY
+        if excuse:
             self.excused_runs[excuse] += 1
         elif not _is_in_matrix(trial, result):
             self.undecided_runs += 1

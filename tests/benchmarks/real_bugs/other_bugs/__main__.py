@@ -34,6 +34,8 @@ CASES = {
         stores.duckdb_torn_commit,
         stores.duckdb_plain_crashes,
         stores.duckdb_full_disk,
+        stores.mapdb_first_start,
+        stores.goleveldb_first_start,
     ),
     "current": (*BOTH, queues.celery_crash, queues.rq_crash, queues.bullmq_crash),
 }

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.benchmarks.real_bugs.other_bugs.support import (
+    JAVA_APP,
     PYTHON_APP,
     Proxy,
     free_port,
@@ -22,7 +23,6 @@ from tests.benchmarks.real_bugs.other_bugs.support import (
 from tests.benchmarks.real_bugs.reproduction import HOST, running
 
 NODE_APP = ("node", "{lib}/app.js", "{address}")
-JAVA_APP = ("java", "-XX:TieredStopAtLevel=1", "-cp", "{lib}:{lib}/*", "App", "{address}")
 SENTINELS = {f"s{number}": f"127.0.1.{number}" for number in (1, 2, 3)}
 DROP_RULES = """
 add table ip cuts

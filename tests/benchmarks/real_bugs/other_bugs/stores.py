@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import wraps
 from pathlib import Path
 
-from tests.benchmarks.real_bugs.other_bugs.support import PYTHON_APP
+from tests.benchmarks.real_bugs.other_bugs.support import JAVA_APP, PYTHON_APP
 from tests.benchmarks.real_bugs.reproduction import running
 
 GO_APP = ("{lib}/app", "{address}")
@@ -44,8 +44,8 @@ def controlled(pair):
 def traced(command, file, injection, is_faulty=True):
     """Run a program under strace, which counts the calls on the file for each thread."""
     options = ["-e", f"inject={injection}"] if is_faulty else []
-    path = os.path.abspath(file)
-    return running("strace", "-Df", "-o", os.devnull, "-P", path, *options, *command)
+    paths = ("-P", os.path.abspath(file), "-P", os.fspath(file))
+    return running("strace", "-Df", "-o", os.devnull, *paths, *options, *command)
 
 
 def writes(store, key):
@@ -156,3 +156,26 @@ def duckdb_full_disk(is_faulty):
             assert writes(store, "refused") != is_faulty
         assert writes(store, "new")
     return keeps(PYTHON_APP, "old", "new")
+
+
+@controlled("mapdb")
+def mapdb_first_start(is_faulty):
+    """A crash at some of the writes of the first start leaves files that do not open."""
+    opens = []
+    for file, numbers in (("data", (2,)), ("data.p", range(1, 15))):
+        for number in numbers:
+            os.chdir(tempfile.mkdtemp(dir="."))
+            with traced(JAVA_APP, file, f"pwrite64:signal=KILL:when={number}", is_faulty):
+                pass
+            opens.append(keeps(JAVA_APP))
+            if not is_faulty:
+                return opens[0]
+    return all(opens)
+
+
+@controlled("goleveldb")
+def goleveldb_first_start(is_faulty):
+    """A crash between the first manifest and the file that names it leaves no way to open."""
+    with traced(GO_APP, "db/CURRENT.0", "openat:signal=KILL", is_faulty):
+        pass
+    return keeps(GO_APP)

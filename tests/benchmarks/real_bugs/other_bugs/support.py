@@ -17,6 +17,7 @@ from pathlib import Path
 from tests.benchmarks.real_bugs.reproduction import HOST
 
 INSTALLED = Path.home() / ".cache/planc-real-bugs"
+JAVA_APP = ("java", "-XX:TieredStopAtLevel=1", "-cp", "{lib}:{lib}/*", "App", "{address}")
 PYTHON_APP = ("{lib}/bin/python", "{lib}/app.py", "{address}")
 
 
