@@ -160,14 +160,18 @@ def duckdb_full_disk(is_faulty):
 
 @controlled("mapdb")
 def mapdb_first_start(is_faulty):
-    """A crash at some of the writes of the first start leaves files that do not open."""
+    """A crash at some of the writes of the first start leaves files that do not open, at once or
+    after more writes.
+    """
     opens = []
-    for file, numbers in (("data", (2,)), ("data.p", range(1, 15))):
+    for file, numbers in (("data", (2,)), ("data.p", range(1, 13))):
         for number in numbers:
             os.chdir(tempfile.mkdtemp(dir="."))
             with traced(JAVA_APP, file, f"pwrite64:signal=KILL:when={number}", is_faulty):
                 pass
-            opens.append(keeps(JAVA_APP))
+            with running(*JAVA_APP) as store:
+                keys = [key for key in "abcd" if writes(store, key)]
+            opens.append(keeps(JAVA_APP, *keys))
             if not is_faulty:
                 return opens[0]
     return all(opens)
