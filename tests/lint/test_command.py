@@ -86,7 +86,7 @@ def test_a_mistyped_rule_gets_a_suggestion(project: Path, call: Call, way: str) 
     status, _, err = call(way, "fixd-seed")
 
     assert status == 2
-    assert "there is no lint rule or advisory `fixd-seed`" in err
+    assert "there is no lint rule `fixd-seed`" in err
     assert "did you mean `fixed-seed`?" in err
 
 

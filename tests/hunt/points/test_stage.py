@@ -206,7 +206,9 @@ def test_a_plain_restart_that_fails_in_a_trial_of_the_first_start_is_a_finding()
 def test_an_outage_is_no_form_of_an_exception_in_the_plan() -> None:
     search = Reproduction(pytest.fail, pytest.fail)
     search._wanted = TrialViolation("python check", "raised", kind=ResultKind.USER_CODE)
-    assert not search._is_wanted(TrialViolation("serves", "no", kind=ResultKind.NOT_SERVING))
+    [base] = load_base_scenarios(Project.find(), ["plans/shop.plan"])
+    outage = TrialViolation("serves", "no", kind=ResultKind.NOT_SERVING)
+    assert not search._is_wanted(outage, Trial(base, (), 1, 1))
 
 
 def test_a_corpus_gets_no_pass_that_a_worker_may_still_withdraw() -> None:
