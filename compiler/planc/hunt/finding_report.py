@@ -30,7 +30,8 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
     shutil.rmtree(reports, ignore_errors=True)
-    folder = reports / summary.plan / run.parent.name / run.name
+    # The run may have been moved, so its own path need not have the layout of a report.
+    folder = reports / summary.plan / "scenarios" / run.name
     try:
         # The data of the nodes can be large, and no report shows it.
         shutil.copytree(run, folder, symlinks=True, ignore=shutil.ignore_patterns(_NODE_DATA))

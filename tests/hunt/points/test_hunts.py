@@ -75,6 +75,8 @@ def test_a_finding_names_its_step_and_is_a_regression_test(
     assert "service store" not in words(finding)
     assert "tags serves-again" in words(finding)
     assert 'data-outcome="failed"' in Path("reports/hunted/points/index.html").read_text()
+    report = json.loads(Path("reports/hunted", finding.stem, "summary.json").read_text())
+    assert report["verdict"] == "failed", "its report has the run that failed"
     assert planc("run", str(finding), "--on", backend, "--plant", bug).status == 1
     assert planc("run", str(finding), "--on", backend).status == 0
     assert planc("lint", str(finding)).status == 0
