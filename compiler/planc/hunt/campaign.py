@@ -20,7 +20,7 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.base_scenario_loader import load_base_scenarios
 from planc.hunt.corpus import Corpus
 from planc.hunt.corpus_progress import Progress
-from planc.hunt.failure_triage import FindingObserver
+from planc.hunt.finding_ledger import FindingObserver
 from planc.hunt.finding_store import FindingStore
 from planc.hunt.overview import overview_lines
 from planc.hunt.parameter_variation import parse_ranges

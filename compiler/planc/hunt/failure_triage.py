@@ -28,8 +28,6 @@ from planc.hunt.unclaimed_faults import with_claimed_faults
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 from planc_vocabulary.result_kinds import ResultKind
 
-__all__ = ["FindingObserver", "Triage"]
-
 _REAL_RECHECKS = 3
 _NEEDS_OWN_FAULTS = "it fails without any fault, so it seems to depend on the scenario's own faults"
 

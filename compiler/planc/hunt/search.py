@@ -10,7 +10,8 @@ from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.corpus_progress import Progress
 from planc.hunt.episode_queue import EpisodeQueue
 from planc.hunt.failure_confirmation import Confirmer
-from planc.hunt.failure_triage import FindingObserver, Triage
+from planc.hunt.failure_triage import Triage
+from planc.hunt.finding_ledger import FindingObserver
 from planc.hunt.finding_store import REPLAY_FILE, FindingStore
 from planc.hunt.opening_stage import OpeningStage
 from planc.hunt.parameter_variation import ParameterRange

@@ -14,10 +14,7 @@ from planc.hunt.stats import HuntStats, RunPurpose
 from planc.hunt.time_budget import Budget
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_executor import TrialExecutor
-from planc.hunt.trial_result import (
-    NOT_STARTED,
-    TrialResult,
-)
+from planc.hunt.trial_result import NOT_STARTED, TrialResult
 from planc.hunt.unresolved_schedules import UnresolvedSchedules
 
 _MAX_CONSECUTIVE_ERRORS = 5
