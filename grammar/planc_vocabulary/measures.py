@@ -78,6 +78,8 @@ class MeasureDefinition:
     """Whether it measures the age of data, so that no upper bound means data that stayed old."""
     needs_shared_history: bool = False
     """Whether it also needs the operations of other workloads on the same keys."""
+    bears_neighbours: bool = False
+    """Whether a scenario that judges it may run beside others, which take CPU time from it."""
     gauge: str = ""
     """The resource that the engine samples for it: "memory" or "files"."""
     variant_of: str = ""
@@ -213,7 +215,7 @@ MEASURES: dict[str, MeasureDefinition] = {
             examples=("recovery after each fault < 3s", "recovery after each fault of write < 3s"),
             snippet="recovery after each fault < {3s}",
             better="lower", of_outages=True, function="recovery",
-            needs_shared_history=True,
+            needs_shared_history=True, bears_neighbours=True,
         ),
         MeasureDefinition(
             "send lag", "send lag", "duration",

@@ -11,6 +11,7 @@ import signal
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
 from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
@@ -85,6 +86,7 @@ async def run(
 
     Raises NotSent if it cannot be started. Cancellation kills its whole process group.
     """
+    require_host(f"`{argv[0]}` runs in the project, where it may write any file")
     prefix = PROGRAM_PREFIX.get()
     env = {**os.environ, **project_environment.variables(Path.cwd(), folder)}
     if prefix and shutil.which(argv[0], path=env["PATH"]) is None:

@@ -51,6 +51,8 @@ class Options:
     prepared_faults: frozenset[str] = frozenset()
     ignore_xfail: bool = False
     """True if a check that is marked as a known bug fails like any other."""
+    seat: Path | None = None
+    """The folder of the run's `Seat`, if other scenarios may run beside it."""
 
     @property
     def plants(self) -> list[str]:

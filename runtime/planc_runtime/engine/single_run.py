@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backend_support.seat import Seat
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
@@ -79,6 +80,7 @@ def run_once(
             raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
+        Seat.current = None if options.seat is None else Seat(options.seat)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
         build_programs([*services, *declaration.builds], config)
         began = time.perf_counter()

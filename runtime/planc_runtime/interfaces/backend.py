@@ -135,6 +135,10 @@ class Traits:
     """False if the backend can never run a Compose stack, which is then not even read."""
     builds: bool = True
     """False if the programs of nodes are built elsewhere, so that no build command runs."""
+    side_by_side: bool = False
+    """Each world has its own nodes and network, and asks its `Seat` before it shares anything."""
+    guards_workers: bool = False
+    """The world also sees which files the plan's Python is about to write."""
 
 
 class Backend(Protocol):

@@ -16,7 +16,7 @@ T = TypeVar("T")
 
 class DockerBackend:
     name = "docker"
-    traits = Traits(local_programs=True)
+    traits = Traits(local_programs=True, side_by_side=True)
 
     def __init__(self, chosen: config.DockerConfig | None = None) -> None:
         self._options = chosen

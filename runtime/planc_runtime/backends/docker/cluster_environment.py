@@ -20,6 +20,7 @@ from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backend_support.node_inspection import InspectedNode
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.backends.docker import (
     capabilities,
     host_command_server,
@@ -259,6 +260,11 @@ class DockerWorld(WatchedWorld):
 
     async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program of this host on a host of the test network; see `CanExec`."""
+        if command.launch is not None:
+            program = Path(command.argv[0]).name
+            require_host(
+                f"`{program}` runs outside the container of {host}, and may write any file"
+            )
         host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)

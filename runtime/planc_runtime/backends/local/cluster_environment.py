@@ -19,6 +19,7 @@ from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import command_line, node_coverage
+from planc_runtime.backend_support.seat import Seat, require_host
 from planc_runtime.backends.local import pause_fault
 from planc_runtime.backends.local.auxiliary_command_launcher import (
     CommandLauncher,
@@ -108,7 +109,22 @@ class LocalWorld(WatchedWorld):
         make_folder(settings.directory / "data")
         make_folder(logs)
         network, control = await open_network(settings, logs / _SUPERVISOR_LOG)
-        return cls(settings, network, control)
+        world = cls(settings, network, control)
+        try:
+            world._keep_from_neighbours()
+        except CannotRun:
+            await world.close()
+            raise
+        return world
+
+    def _keep_from_neighbours(self) -> None:
+        if not isinstance(self._network, NetnsNetwork):
+            require_host("nodes have no network of their own on this host")
+        elif "fill_disk" not in self.capabilities:
+            require_host("this host does not let planc see which files a program writes")
+        elif Seat.current is not None:
+            own = self._settings.directory.resolve()
+            self._control.seat = {"folder": str(Seat.current.folder), "own": str(own)}
 
     def now(self) -> float:
         return self._loop.time() - self._started_at

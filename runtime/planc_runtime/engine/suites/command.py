@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from planc_runtime.backend_support.launch.command_line import find_program
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import render_argv, render_templates
 from planc_runtime.engine.nodes.topology import Topology
@@ -65,6 +66,7 @@ class SuiteCommand:
         on_traffic: Callable[[Traffic], None] = lambda _: None,
     ) -> Execution:
         """Run the command until it ends, or `is_overdue` says so of its start. Raises CannotRun."""
+        require_host(f"the workload {self.suite.name} runs its tests in the project")
         own, now = self.own_nodes, self.context.now
         nodes = [*own, *(each for each in self.topology.nodes() if each not in own)]
         world = self.topology.world

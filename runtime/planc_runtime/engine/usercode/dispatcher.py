@@ -13,6 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backend_support.seat import require_host
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.engine.import_path import project_path
@@ -46,6 +48,7 @@ from planc_vocabulary.program_lookup import import_advice, install_module
 if TYPE_CHECKING:
     from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
 
+_OWN_PACKAGES = ("planc_libraries", "planc_runtime")
 _WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
 _BOOTSTRAP_CODE = (
@@ -101,6 +104,8 @@ class UserCode:
             search_path = self.folders(client.folder)
             methods = [k for k, op in client.operations.items() if not isinstance(op.action, Flow)]
             operations = None if client.over == "sql" else methods
+            if client.over != "sql":
+                self._keep_from_neighbours(client.python)
             try:
                 await self._find(client.python, search_path, TESTER, operations)
             except CannotRun as missing:
@@ -111,10 +116,17 @@ class UserCode:
                     missing.help = f"client {client.name!r} needs it: {fix}"
                 raise
         for reference in requirements.functions:
+            self._keep_from_neighbours(reference)
             await self._find(reference, self.folders(), TESTER)
         for service in dict.fromkeys(services):
             for reference in probe_functions(service):
+                self._keep_from_neighbours(reference)
                 await self._find(reference, self.folders(service.folder), OBSERVER)
+
+    def _keep_from_neighbours(self, reference: str) -> None:
+        is_bundled = reference.partition(".")[0] in _OWN_PACKAGES
+        if not is_bundled and not traits_of(self._config.options.backend).guards_workers:
+            require_host(f"{reference} runs in the project, where it may write any file")
 
     async def _find(
         self, reference: str, folders: Sequence[Path], host: str, operations: Any = None

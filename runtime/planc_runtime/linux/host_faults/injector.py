@@ -121,6 +121,12 @@ class HostFaultInjector:
         assert self._broker is not None
         LoopbackBinds(self._broker)
 
+    @property
+    def broker(self) -> SyscallBroker:
+        """The dispatcher of the intercepted calls, which exists after `watch`."""
+        assert self._broker is not None
+        return self._broker
+
     def timeout(self) -> float | None:
         """Return the seconds until `process_events` has scheduled work."""
         waits = [self._clock.timeout(), self._throttle.timeout()]

@@ -107,6 +107,8 @@ class SupervisorClient:
         """The host fault capabilities that the supervisor detected."""
         self.missing: dict[str, str] = {}
         """The reason for each missing host fault capability."""
+        self.seat: Message | None = None
+        """The `folder` of the run's seat and its `own` directory, if its programs are guarded."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
@@ -188,6 +190,8 @@ class SupervisorClient:
             errors=None if errors is None else str(errors),
             auxiliary=auxiliary,
             sandbox=sandbox,
+            # A sandbox has its own copy of every file.
+            seat=None if sandbox else self.seat,
             descriptors=None if auxiliary else original_descriptor_limit(),
         )
         try:

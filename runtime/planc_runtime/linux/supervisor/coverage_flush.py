@@ -7,11 +7,13 @@ protocol is public, for programs that `linux.coverage_snapshot` cannot save.
 
 from __future__ import annotations
 
+import select
 import signal
 import socket
 import time
 
 from planc_runtime.linux.process import process_tree_signals
+from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 ADDRESS_VARIABLE = "PLANC_SAVER"
 TIMEOUT = 2.0
@@ -37,9 +39,9 @@ class CoverageFlusher:
         """Read pending messages, because the kernel queues only a few."""
         self._read(0.0)
 
-    def save(self, alive: list[int], within: float) -> None:
+    def save(self, alive: list[int], within: float, calls: SyscallBroker | None = None) -> None:
         """Make the measured processes in `alive` save their data, and wait at most `within`
-        seconds.
+        seconds. `calls` are answered meanwhile, because a save opens a file.
         """
         self.drain()
         waiting = {pid for pid in alive if pid in self._measured}
@@ -48,8 +50,14 @@ class CoverageFlusher:
             process_tree_signals.send(pid, SIGNAL)
             process_tree_signals.send(pid, signal.SIGCONT)
         deadline = time.monotonic() + within
-        while waiting - self._saved and self._read(deadline - time.monotonic()):
-            pass
+        sources = select.poll()
+        for source in filter(None, (self, calls)):
+            sources.register(source, select.POLLIN)
+        while waiting - self._saved and (left := deadline - time.monotonic()) > 0:
+            sources.poll(left * 1000)
+            self.drain()
+            if calls is not None and not calls.take():
+                return
 
     def _read(self, timeout: float) -> bool:
         """Wait for a message and read all pending ones. Return False if none arrived in time."""

@@ -52,6 +52,7 @@ class NodeSupervisor:
         self._requested_at: float | None = None
         self._forced = False
         self._is_paused = False
+        self._is_guarded = False
         self._next_check = 0.0
         self._held_syncs: deque[Callable[[], object]] = deque()
 
@@ -100,13 +101,13 @@ class NodeSupervisor:
         if start["save"]:
             self._flusher = coverage_flush.CoverageFlusher()
             env[coverage_flush.ADDRESS_VARIABLE] = self._flusher.address
-        states = start.get("faults", [])
+        states, for_faults = start.get("faults", []), _intercepted_calls(start)
         program = Program(
             start["argv"],
             env,
             start["cwd"],
             start["log"],
-            _intercepted_calls(start),
+            for_faults + (syscall_sets.SHARING if start.get("seat") else ()),
             (lambda pid: self._injector.prepare(pid, states)) if states else None,
             errors,
             start.get("descriptors"),
@@ -125,8 +126,28 @@ class NodeSupervisor:
                 self._injector.use_proxy(**start["proxy"])
             if start.get("sandbox"):
                 self._injector.widen_loopback_binds()
+            if start.get("seat"):
+                self._guard(start["seat"], env, for_faults)
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
+
+    def _guard(self, seat: Message, env: dict[str, str], others: tuple[SyscallRule, ...]) -> None:
+        """Keep the program from changing anything that a scenario beside this one sees."""
+        from pathlib import Path
+
+        from planc_runtime.backend_support.seat import Seat
+        from planc_runtime.linux.sharing.guard import SharingGuard
+        from planc_runtime.linux.sharing.policy import SharingPolicy
+
+        host = self._key.rpartition("#")[0]
+        who = f"a program on {host}" if self._auxiliary else host
+        policy = SharingPolicy(Seat(Path(seat["folder"])), seat["own"], who, env)
+        SharingGuard(self._injector.broker, policy, others, self._evict)
+        self._is_guarded = True
+
+    def _evict(self) -> None:
+        self._kill(save=0)
+        self._next_check = 0.0
 
     def _report_sync(self, path: str | None, resume: Callable[[], object]) -> None:
         """Hold a command's sync until the test process has passed it on to the node's journal."""
@@ -207,7 +228,8 @@ class NodeSupervisor:
 
     def _kill(self, *, save: float) -> None:
         if self._flusher is not None and save > 0 and not self._is_paused:
-            self._flusher.save([p.pid for p in procfs.descendants(os.getpid())], save)
+            alive = [p.pid for p in procfs.descendants(os.getpid())]
+            self._flusher.save(alive, save, self._injector.broker if self._is_guarded else None)
         self._request_time()
         # After the main process is reaped, its pid may be reused.
         group = self._main if self._main_status is None else None

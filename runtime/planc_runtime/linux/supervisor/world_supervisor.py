@@ -103,7 +103,9 @@ class Supervisor:
     def _start(self, message: Message) -> None:
         if "steps" in (message["files"] or ()):
             # Without this, each fork would import it again.
-            import planc_runtime.linux.host_faults.io_steps.interceptor  # noqa: F401
+            import planc_runtime.linux.host_faults.io_steps.interceptor
+        if message.get("seat"):
+            import planc_runtime.linux.sharing.guard  # noqa: F401
         try:
             parent_socket, child_socket = socket.socketpair()
             pid = os.fork()

@@ -98,7 +98,10 @@ class Caller:
 
         With `follow`, a link at its end is resolved too.
         """
-        name = os.fsdecode(self._string(address))
+        return self.resolve(descriptor, os.fsdecode(self._string(address)), follow=follow)
+
+    def resolve(self, descriptor: int, name: str, *, follow: bool = False) -> str:
+        """Like `path`, for a name that has been read already."""
         if not name.startswith("/"):
             name = os.path.join(self._folder(signed(descriptor)), name)
         if follow:

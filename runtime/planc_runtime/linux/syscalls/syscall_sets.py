@@ -116,6 +116,15 @@ CONNECTIONS = (
     SyscallRule("sendmsg"),
 )
 """Calls that take an address. Sends on a connected socket have none and are not intercepted."""
+_CHANGES = 0o3 | _CREATES_OR_TRUNCATES
+SHARING = (
+    SyscallRule("open", ((1, _CHANGES),)),
+    SyscallRule("openat", ((2, _CHANGES),)),
+    *(each for each in NAMES if not each.when),
+    *map(SyscallRule, ("truncate", "mknod", "mknodat", "chmod", "fchmodat", "bind", "connect")),
+    *(SyscallRule(each, ((0, _ANY_BIT),)) for each in ("shmget", "semget", "msgget")),
+)
+"""Calls by which a program can reach something that a scenario beside it sees."""
 _INTERNET = 2
 """A bit that is set in AF_INET and AF_INET6, and in few other families."""
 SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
@@ -137,6 +146,8 @@ ARCHITECTURES = {
             "mkdir": 83, "mkdirat": 258, "statfs": 137, "fstatfs": 138,
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
             "read": 0, "readv": 19, "recvfrom": 45, "recvmsg": 47, "listen": 50,
+            "mknod": 133, "mknodat": 259, "chmod": 90, "fchmodat": 268,
+            "shmget": 29, "semget": 64, "msgget": 68,
         },
     ),
     "aarch64": Architecture(
@@ -153,6 +164,7 @@ ARCHITECTURES = {
             "statfs": 43, "fstatfs": 44, "accept": 202, "accept4": 242, "pipe2": 59, "dup": 23,
             "brk": 214, "mremap": 216,
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
+            "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
         },
     ),
 }  # fmt: skip

@@ -18,6 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.backends.docker import host_image_builder
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.ownership_labels import Labels
@@ -75,6 +76,8 @@ class BindCopies:
         source = _source(mount)
         own = self._substitute(source)
         if own is None:
+            if _is_channel(source) and not source.is_char_device():
+                require_host(f"scenarios would share {source}, which a container mounts")
             found = {mount.target: Resolved(_bind(source) | {"ReadOnly": not _is_channel(source)})}
         else:
             found = {mount.target: own}

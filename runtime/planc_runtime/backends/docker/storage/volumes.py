@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.storage.bind_copies import BindCopies, Resolved
 from planc_runtime.backends.docker.storage.scratch import Scratch
@@ -100,6 +101,8 @@ class Volumes:
     async def _external(self, mount: Mount) -> Resolved:
         from docker.errors import NotFound
 
+        if not mount.read_only:
+            require_host(f"scenarios would share the external volume {mount.source}")
         try:
             await self._engine.request(self._engine.client.api.inspect_volume, mount.source)
         except NotFound:

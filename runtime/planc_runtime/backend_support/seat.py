@@ -1,0 +1,147 @@
+"""The seat of a scenario that runs beside others, which must never see its data.
+
+Before a run does anything that a neighbour could see, it asks for the whole host. It gets the host
+if it has no neighbours. Otherwise it is evicted before the deed, and is repeated alone. The seats
+of a session are folders side by side, because the scheduler, the test processes and the node
+supervisors all use them.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import ClassVar
+
+from planc_runtime.errors import CannotRun
+
+_HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
+_SEATS, _LOGS, _CLOSED = "seats", "logs", "closed"
+
+
+class Seat:
+    current: ClassVar[Seat | None] = None
+    """The seat of the scenario in this process. None if no neighbour will ever run beside it."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._session = folder.parents[1]
+
+    @classmethod
+    def take(cls, session: Path, name: str) -> Seat | None:
+        """Return a new seat, or None while a run has the host or an evicted one waits for it."""
+        seat = cls(session / _SEATS / name)
+        seat.folder.parent.mkdir(exist_ok=True)
+        with seat._locked():
+            others = seat._others()
+            if not others:
+                (session / _CLOSED).unlink(missing_ok=True)
+            elif (session / _CLOSED).exists():
+                return None
+            seat.folder.mkdir()
+            for each in (*others, seat.folder) if others else ():
+                (each / _ACCOMPANIED).touch()
+        return seat
+
+    def leave(self) -> None:
+        with self._locked():
+            shutil.rmtree(self.folder)
+
+    @property
+    def eviction(self) -> str | None:
+        """The reason why the run is void, if it is."""
+        return _text(self.folder / _EVICTED)
+
+    @property
+    def need(self) -> str | None:
+        """The reason why the run has asked for the host, if it has."""
+        return self.eviction or _text(self.folder / _HAS_HOST)
+
+    @property
+    def was_accompanied(self) -> bool:
+        return (self.folder / _ACCOMPANIED).exists()
+
+    def ask_for_host(self, reason: str) -> bool:
+        """Keep all neighbours away from now on. Return False if the run is evicted instead."""
+        with self._locked():
+            if self.need is None:
+                # An evicted run may be the earlier one, whose data this one has always found.
+                is_free = not self._others() and not (self._session / _CLOSED).exists()
+                self._close(_HAS_HOST if is_free else _EVICTED, reason)
+            return self.eviction is None
+
+    def claim(self, name: str, reason: str) -> bool:
+        """Reserve a name of this host until the run ends. Return False if it is evicted instead."""
+        with self._locked():
+            if not self.is_claimed_by_neighbour(name):
+                (self.folder / _file_of(name)).touch()
+            elif self.need is None:
+                self._close(_EVICTED, reason)
+            return self.eviction is None
+
+    def has_claimed(self, name: str) -> bool:
+        return (self.folder / _file_of(name)).exists()
+
+    def is_claimed_by_neighbour(self, name: str) -> bool:
+        return any((each / _file_of(name)).exists() for each in self._others())
+
+    def note_log(self, path: str) -> None:
+        """Record the time at which a file was last read, before the session first appends to it."""
+        record = self._session / _LOGS / _file_of(path)
+        with self._locked():
+            if not record.exists():
+                record.parent.mkdir(exist_ok=True)
+                last_read = os.stat(path).st_atime_ns if os.path.exists(path) else 0
+                _write(record, f"{last_read} {path}")
+
+    def logs(self) -> dict[str, int]:
+        """Return what `note_log` has recorded in the whole session, in nanoseconds by path."""
+        with self._locked():
+            records = [_text(each) or "" for each in (self._session / _LOGS).glob("*")]
+        return {path: int(time) for time, _, path in (each.partition(" ") for each in records)}
+
+    def _close(self, state: str, reason: str) -> None:
+        (self._session / _CLOSED).touch()
+        _write(self.folder / state, reason)
+
+    def _others(self) -> list[Path]:
+        return [each for each in self.folder.parent.iterdir() if each != self.folder]
+
+    @contextmanager
+    def _locked(self) -> Iterator[None]:
+        import fcntl  # Windows lacks it, and has no seats.
+
+        descriptor = os.open(self._session, os.O_RDONLY)
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            yield
+        finally:
+            # Closing alone would not release the lock if another thread has forked meanwhile.
+            fcntl.flock(descriptor, fcntl.LOCK_UN)
+            os.close(descriptor)
+
+
+def require_host(reason: str) -> None:
+    """Call this before anything that neighbours could see. Raises CannotRun after an eviction."""
+    if Seat.current is not None and not Seat.current.ask_for_host(reason):
+        raise CannotRun(f"the scenario must run alone, because {reason}")
+
+
+def _file_of(name: str) -> str:
+    return hashlib.sha256(os.fsencode(name)).hexdigest()
+
+
+def _write(file: Path, text: str) -> None:
+    """Write a file that no reader finds empty."""
+    draft = file.with_name("draft")
+    draft.write_bytes(os.fsencode(text))
+    draft.replace(file)
+
+
+def _text(file: Path) -> str | None:
+    with suppress(FileNotFoundError):
+        return os.fsdecode(file.read_bytes())
+    return None

@@ -1,0 +1,1 @@
+"""The guard that keeps a scenario's programs from changing what a neighbour could see."""
