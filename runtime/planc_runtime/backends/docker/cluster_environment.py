@@ -261,10 +261,7 @@ class DockerWorld(WatchedWorld):
     async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program of this host on a host of the test network; see `CanExec`."""
         if command.launch is not None:
-            program = Path(command.argv[0]).name
-            require_host(
-                f"`{program}` runs outside the container of {host}, and may write any file"
-            )
+            require_host(f"`{command.argv[0]}` runs on this host, where it may write any file")
         host = self.network.host_of(host)
         await self._holders.ready({host})
         self.network.place(host)

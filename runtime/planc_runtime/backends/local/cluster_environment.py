@@ -123,8 +123,9 @@ class LocalWorld(WatchedWorld):
         elif "fill_disk" not in self.capabilities:
             require_host("this host does not let planc see which files a program writes")
         elif Seat.current is not None:
-            own = self._settings.directory.resolve()
-            self._control.seat = {"folder": str(Seat.current.folder), "own": str(own)}
+            temporary = command_line.temporary_variables().values()
+            own = [str(self._settings.directory.resolve()), *temporary]
+            self._control.seat = {"folder": str(Seat.current.folder), "own": own}
 
     def now(self) -> float:
         return self._loop.time() - self._started_at

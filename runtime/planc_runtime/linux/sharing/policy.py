@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 
 from planc_runtime.backend_support.file_reads import records_reads
@@ -25,9 +25,9 @@ _TOOL_FILES = re.compile(
 class SharingPolicy:
     """The policy for the programs of one node supervisor, whose environment is `env`."""
 
-    def __init__(self, seat: Seat, own: str, who: str, env: Mapping[str, str]) -> None:
+    def __init__(self, seat: Seat, own: Sequence[str], who: str, env: Mapping[str, str]) -> None:
         self._seat, self._who = seat, who
-        private = filter(None, (own, env.get("PYTHONPYCACHEPREFIX")))
+        private = filter(None, (*own, env.get("PYTHONPYCACHEPREFIX")))
         self._private = tuple(f"{os.path.realpath(each)}/" for each in private)
         named = ("/tmp", "/var/tmp", _MEMORY, env.get("TMPDIR") or "/tmp")
         self._temporary = {os.path.realpath(each) for each in named}

@@ -108,7 +108,7 @@ class SupervisorClient:
         self.missing: dict[str, str] = {}
         """The reason for each missing host fault capability."""
         self.seat: Message | None = None
-        """The `folder` of the run's seat and its `own` directory, if its programs are guarded."""
+        """The `folder` of the run's seat and its `own` directories, if programs are guarded."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
