@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 DELIVERY_LATENCY = "delivery latency"
+LATENCY_FIELD = "latency"
 COMPUTED_LIMIT = 60.0
 """The seconds that stand for a limit on `delivery latency` that is not a literal."""
 
@@ -32,6 +33,8 @@ class Feature(StrEnum):
     """A fault that is limited to one port."""
     AT_STEP = "at step"
     """A fault that an I/O step triggers."""
+    STEP_LATENCY = "step latency"
+    """The field `latency` of a result."""
 
 
 @dataclass(frozen=True, slots=True)

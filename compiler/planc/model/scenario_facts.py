@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc_vocabulary.scenario_facts import COMPUTED_LIMIT, DELIVERY_LATENCY, Facts, Feature
+from planc_vocabulary.scenario_facts import (
+    COMPUTED_LIMIT,
+    DELIVERY_LATENCY,
+    LATENCY_FIELD,
+    Facts,
+    Feature,
+)
 
 _DURABILITY = "no-lost-writes"
 
@@ -79,6 +85,8 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.AGREES
         case m.For(largest=True):
             yield Feature.FIND_LARGEST
+        case m.Member() if part.field == LATENCY_FIELD:
+            yield Feature.STEP_LATENCY
         case m.PythonCall():
             yield Feature.PYTHON
         case m.Cluster():

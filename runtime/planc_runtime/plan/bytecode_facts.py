@@ -20,7 +20,13 @@ from planc_runtime.plan.flows import Flow, FlowExpect
 from planc_runtime.plan.library_loader import is_library_name
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.measures import MEASURES, MEASURES_BY_LABEL
-from planc_vocabulary.scenario_facts import COMPUTED_LIMIT, DELIVERY_LATENCY, Facts, Feature
+from planc_vocabulary.scenario_facts import (
+    COMPUTED_LIMIT,
+    DELIVERY_LATENCY,
+    LATENCY_FIELD,
+    Facts,
+    Feature,
+)
 
 # A name with a leading dot is a method. Any other is a function of the API.
 _EXPECTATIONS = frozenset(
@@ -58,6 +64,8 @@ def facts_of(body: Callable[..., Any]) -> Facts:
     features = {_FEATURES[name] for name in called & _FEATURES.keys()}
     if _has_check(terms) or any(map(_has_flow_check, workloads)):
         features.add(Feature.CHECK)
+    if any(map(_is_step_latency, terms)):
+        features.add(Feature.STEP_LATENCY)
     return Facts(
         frozenset(features),
         properties=_first_arguments(terms, ".is_", ".is_not"),
@@ -112,6 +120,11 @@ def _measure(term: Term) -> str:
     for label in _first_arguments([term], "measure") & MEASURES_BY_LABEL.keys():
         return MEASURES_BY_LABEL[label].name
     return _MEASURES.get(_callee(term), "")
+
+
+def _is_step_latency(term: Term) -> bool:
+    keys = [each.value for each in term.parts[1:] if isinstance(each.value, str)]
+    return term.form is Form.OTHER and len(term.parts) == 2 and keys == [LATENCY_FIELD]
 
 
 def _has_check(terms: Sequence[Term]) -> bool:

@@ -1,7 +1,8 @@
 """The interception of system calls that a scenario's faults need, on `local` and `docker`.
 
 A program can notice it: a signal interrupts a call that waits for planc, even one that would never
-fail with EINTR otherwise. Nothing is therefore intercepted without a fault that needs it.
+fail with EINTR otherwise. Nothing is therefore intercepted without a fault that needs it, except
+for what `linux.sharing` must see while scenarios run side by side.
 """
 
 from __future__ import annotations

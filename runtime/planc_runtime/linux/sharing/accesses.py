@@ -13,13 +13,15 @@ from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, signed
 
 _SOCKET_ADDRESS_LIMIT = 110
 _OTHERS = 0o077
+_RING_FLAGS, _POLLED = 8, 2
+"""The offset of the flags in struct io_uring_params, and IORING_SETUP_SQPOLL."""
 
 
 class Use(Enum):
     WRITE = auto()
     """Creates a name or replaces its content."""
     CHANGE = auto()
-    """Changes or removes a file, and fails without one."""
+    """Changes, locks or removes a file, and fails without one."""
     APPEND = auto()
     """Opens a file so that it can only be extended."""
     CREATE = auto()
@@ -28,13 +30,15 @@ class Use(Enum):
     """The same for its owner only, as mkstemp(3) and mkdtemp(3) do."""
     CONNECT = auto()
     KEY = auto()
-    """Uses a key of System V IPC."""
+    """Uses a key of System V IPC, or the name of a message queue."""
+    UNSEEN = auto()
+    """Begins to use files without system calls."""
 
 
 class Access(NamedTuple):
     use: Use
     name: str
-    """An absolute path without links, or a description of the key."""
+    """An absolute path without links, or else a description."""
 
 
 def accesses(call: str, arguments: tuple[int, ...], caller: Caller) -> Iterator[Access]:
@@ -80,6 +84,15 @@ def accesses(call: str, arguments: tuple[int, ...], caller: Caller) -> Iterator[
                 yield Access(Use.WRITE if call == "bind" else Use.CONNECT, path)
         case "shmget" | "semget" | "msgget":
             yield Access(Use.KEY, f"the System V key {signed(first)} ({call})")
+        case "mq_open":
+            name = os.path.basename(caller.path(AT_FDCWD, first))
+            yield Access(Use.KEY, f"the message queue /{name}")
+        case "flock":
+            if (path := caller.target(first)).startswith("/"):
+                yield Access(Use.CHANGE, path)
+        # Of its two rings, libuv polls the one through which it opens files.
+        case "io_uring_setup" if (caller.number(second + _RING_FLAGS) or 0) & _POLLED:
+            yield Access(Use.UNSEEN, "io_uring")
 
 
 def _opened(caller: Caller, folder: int, address: int, flags: int, mode: int) -> Iterator[Access]:

@@ -38,6 +38,8 @@ class SharingPolicy:
         use, name = access
         if use is Use.KEY:
             return self._seat.claim(name, f"{self._who} uses {name}, as another scenario does")
+        if use is Use.UNSEEN:
+            return self.ask_for_host(f"{self._who} may write any file through {name}")
         if self._is_private(name) or self._is_own_temporary(name):
             return True
         verb = "connects to" if use is Use.CONNECT else "writes"

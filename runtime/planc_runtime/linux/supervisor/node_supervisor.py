@@ -25,7 +25,7 @@ from planc_runtime.linux.process.log_limit import BoundedLog
 from planc_runtime.linux.supervisor import coverage_flush
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
 from planc_runtime.linux.supervisor.spawn import Program, SpawnError, spawn
-from planc_runtime.linux.syscalls import syscall_sets
+from planc_runtime.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
 
@@ -111,7 +111,8 @@ class NodeSupervisor:
             (lambda pid: self._injector.prepare(pid, states)) if states else None,
             errors,
             start.get("descriptors"),
-            "defers_signals" in (start.get("files") or {}),
+            # The guard alone holds no call, so a signal never has to wait for long.
+            "defers_signals" in (start.get("files") or {}) or not for_faults,
         )
         try:
             self._main, listener = spawn(program)
@@ -128,6 +129,8 @@ class NodeSupervisor:
                 self._injector.widen_loopback_binds()
             if start.get("seat"):
                 self._guard(start["seat"], env, for_faults)
+            if not for_faults:
+                seccomp.hand_over_cpu(listener)
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
 

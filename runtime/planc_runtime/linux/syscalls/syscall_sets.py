@@ -116,12 +116,14 @@ CONNECTIONS = (
     SyscallRule("sendmsg"),
 )
 """Calls that take an address. Sends on a connected socket have none and are not intercepted."""
-_CHANGES = 0o3 | _CREATES_OR_TRUNCATES
+_CHANGES, _LOCK_EX = 0o3 | _CREATES_OR_TRUNCATES, 2
 SHARING = (
     SyscallRule("open", ((1, _CHANGES),)),
     SyscallRule("openat", ((2, _CHANGES),)),
     *(each for each in NAMES if not each.when),
     *map(SyscallRule, ("truncate", "mknod", "mknodat", "chmod", "fchmodat", "bind", "connect")),
+    *map(SyscallRule, ("mq_open", "io_uring_setup")),
+    SyscallRule("flock", ((1, _LOCK_EX),)),
     *(SyscallRule(each, ((0, _ANY_BIT),)) for each in ("shmget", "semget", "msgget")),
 )
 """Calls by which a program can reach something that a scenario beside it sees."""
@@ -147,7 +149,7 @@ ARCHITECTURES = {
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
             "read": 0, "readv": 19, "recvfrom": 45, "recvmsg": 47, "listen": 50,
             "mknod": 133, "mknodat": 259, "chmod": 90, "fchmodat": 268,
-            "shmget": 29, "semget": 64, "msgget": 68,
+            "shmget": 29, "semget": 64, "msgget": 68, "mq_open": 240, "flock": 73,
         },
     ),
     "aarch64": Architecture(
@@ -165,6 +167,7 @@ ARCHITECTURES = {
             "brk": 214, "mremap": 216,
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
+            "mq_open": 180, "flock": 32,
         },
     ),
 }  # fmt: skip

@@ -733,6 +733,7 @@ async def test_faults(s: planc.Scenario) -> None:
             "expectation",
             "history",
             "python",
+            "step latency",
         ],
         properties=["linearizable", "read-your-writes"],
         measures=[

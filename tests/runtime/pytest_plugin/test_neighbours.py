@@ -1,0 +1,108 @@
+"""Tests of the rules on which scenarios may run side by side."""
+
+import os
+import runpy
+from dataclasses import replace
+
+import pytest
+
+from planc_runtime.backend_support.seat import Seat
+from planc_runtime.engine.options import Options
+from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
+
+LOCAL = Options(backend="local")
+HEAD = """plan "Neighbours"
+service app {
+  command "app"
+  ports   http 8000
+}
+service built {
+  command       "app"
+  build command "make"
+}
+cluster one { nodes 1 of app }
+cluster other { nodes 1 of built }
+client kv over http on port http {
+  read(k) GET "/{k}"
+}
+workload load on one { client kv }
+"""
+LOAD = "run load for 1s { crash one.n1 for 1s }\n"
+SCENARIOS = {
+    "recovery": LOAD + "expect recovery after each fault < 10s",
+    "latency": LOAD + "expect p99 latency < 1s",
+    "availability": LOAD + "expect availability >= 99%",
+    "step": 'let reply = http GET "http://{one.n1.ip}:8000/"\nexpect reply.latency < 1s',
+    "throttle": "throttle cpu of one.n1 to 10% for 1s",
+    "build": "crash other.n1",
+}
+
+
+@pytest.fixture
+def declared(project, planc):
+    bodies = "".join(f'scenario "{name}" {{\n{body}\n}}\n' for name, body in SCENARIOS.items())
+    (project / "plans/small.plan").write_text(HEAD + bodies)
+    assert (done := planc("compile")).status == 0, done.out + done.err
+    names = runpy.run_path(str(project / "generated/test_small.py"))
+    return {name: names[f"test_{name}"].planc_scenario for name in SCENARIOS}
+
+
+@pytest.fixture
+def neighbours():
+    with Neighbours() as found:
+        yield found
+
+
+def test_what_a_declaration_tells(declared, neighbours):
+    reason, plain = neighbours.reason_to_run_alone, declared["recovery"]
+    assert {name: reason(each, LOCAL, ()) for name, each in declared.items()} == {
+        "recovery": None,
+        "latency": "it judges latency",
+        "availability": "it judges availability",
+        "step": "it judges the latency of a step",
+        "throttle": "a throttled node must get its share of the CPU",
+        "build": None,
+    }
+    assert "`exclusive`" in reason(plain, LOCAL, ["exclusive"])
+    assert "edited" in reason(replace(plain, stated_facts=None), LOCAL, ())
+    for backend in ("external", "kubernetes", "a-plug-in"):
+        assert backend in reason(plain, Options(backend=backend), ())
+
+
+def test_a_build_waits_for_scenarios_that_do_not_have_it(declared, neighbours):
+    seat = neighbours.admit(declared["recovery"], LOCAL)
+    assert neighbours.admit(declared["build"], LOCAL) is None
+    assert neighbours.leave(seat) == Departure(False, None)
+    assert all(neighbours.admit(declared["build"], LOCAL) for _ in range(2))
+
+
+def test_no_run_overtakes_an_evicted_one_and_an_innocent_one_stands(declared, neighbours):
+    plain = declared["recovery"]
+    first, second, third = (neighbours.admit(plain, LOCAL) for _ in range(3))
+    assert not Seat(first).ask_for_host("a file")
+    assert neighbours.admit(plain, LOCAL) is None
+    assert neighbours.leave(first) == Departure(True, "a file")
+    assert neighbours.leave(second) == Departure(False, None)
+    assert not Seat(third).ask_for_host("the same file")
+    assert neighbours.leave(third).repeat
+    assert neighbours.reason_to_run_alone(plain, LOCAL, ()) == "a file"
+    assert Seat(neighbours.admit(plain, LOCAL)).ask_for_host("a file")
+
+
+def test_a_claim_ends_with_its_run(declared, neighbours):
+    first, second, third = (neighbours.admit(declared["recovery"], LOCAL) for _ in range(3))
+    assert all(Seat(first).claim("key", "") for _ in range(2))
+    assert not Seat(second).claim("key", "a key")
+    neighbours.leave(first)
+    assert Seat(third).claim("key", "")
+
+
+def test_a_log_that_is_read_voids_the_runs_that_overlapped(declared, neighbours, project):
+    first, second, third = (neighbours.admit(declared["recovery"], LOCAL) for _ in range(3))
+    (log := project / "wal.log").touch()
+    Seat(first).note_log(str(log))
+    assert not neighbours.leave(first).repeat
+    os.utime(log, (log.stat().st_atime + 1,) * 2)
+    assert neighbours.leave(second).repeat
+    assert str(log) in neighbours.leave(third).reason
+    assert not neighbours.leave(neighbours.admit(declared["recovery"], LOCAL)).repeat
