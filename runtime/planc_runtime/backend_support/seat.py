@@ -17,9 +17,10 @@ from pathlib import Path
 from typing import ClassVar
 
 from planc_runtime.errors import CannotRun
+from planc_vocabulary.system_calls import locks
 
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
-_SEATS, _LOGS, _CLOSED = "seats", "logs", "closed"
+_SEATS, _LOGS, _CLOSED, _LOCK = "seats", "logs", "closed", "lock"
 
 
 class Seat:
@@ -112,15 +113,13 @@ class Seat:
 
     @contextmanager
     def _locked(self) -> Iterator[None]:
-        import fcntl  # Windows lacks it, and has no seats.
-
-        descriptor = os.open(self._session, os.O_RDONLY)
+        descriptor = locks.open_lock_file(self._session / _LOCK)
         try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX)
+            locks.lock(descriptor)
             yield
         finally:
             # Closing alone would not release the lock if another thread has forked meanwhile.
-            fcntl.flock(descriptor, fcntl.LOCK_UN)
+            locks.unlock(descriptor)
             os.close(descriptor)
 
 

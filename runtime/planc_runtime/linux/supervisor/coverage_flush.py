@@ -51,8 +51,9 @@ class CoverageFlusher:
             process_tree_signals.send(pid, signal.SIGCONT)
         deadline = time.monotonic() + within
         sources = select.poll()
-        for source in filter(None, (self, calls)):
-            sources.register(source, select.POLLIN)
+        sources.register(self, select.POLLIN)
+        if calls is not None:
+            sources.register(calls, select.POLLIN)
         while waiting - self._saved and (left := deadline - time.monotonic()) > 0:
             sources.poll(left * 1000)
             self.drain()
