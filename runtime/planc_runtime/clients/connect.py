@@ -1,6 +1,7 @@
 """Factory that creates a client's connection with the transport for its protocol.
 
-It imports a protocol's transport only when a client uses it.
+It imports a protocol's transport only when a client uses it. The package imports this module, so
+routing and HTTP are imported late too: the worker processes of each run need neither.
 """
 
 from __future__ import annotations
@@ -9,19 +10,17 @@ import importlib
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from importlib.metadata import entry_points
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
-from planc_runtime.clients.balanced_routing import balanced_connection
-from planc_runtime.clients.homing import Homing
-from planc_runtime.clients.http_cookies import CookieJar
-from planc_runtime.clients.routing import RoutedConnection
 from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
 from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
 from planc_vocabulary.program_lookup import install_extra, install_module
 from planc_vocabulary.protocols import GROUP, PROTOCOLS
+
+if TYPE_CHECKING:
+    from planc_runtime.clients.homing import Homing
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""
@@ -40,6 +39,9 @@ def connect(
 
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
+    from planc_runtime.clients.balanced_routing import balanced_connection
+    from planc_runtime.clients.routing import RoutedConnection
+
     transport = transport_of(spec)
     balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
     route = balanced_connection if balanced else RoutedConnection
@@ -59,6 +61,8 @@ def connect(
 def transport_of(spec: ClientSpec) -> Transport:
     """Return the transport of one logical client."""
     if spec.cookies and spec.jar is None:
+        from planc_runtime.clients.http_cookies import CookieJar
+
         spec = replace(spec, jar=CookieJar())
     return (spec.transport or transport_class(spec.over))(spec)
 
@@ -74,6 +78,8 @@ def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
                 f"a client over {over} needs the Python package {missing.name!r}",
                 help=install_extra(extra) if extra else install_module(missing.name or module),
             ) from missing
+    from importlib.metadata import entry_points
+
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Transport]", point.load())
     raise CannotRun(

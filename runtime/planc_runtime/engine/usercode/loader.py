@@ -9,7 +9,6 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from types import ModuleType
 from typing import Any
-from unittest import SkipTest
 from weakref import WeakValueDictionary
 
 from planc_runtime.clients.user_exception_formatting import describe_exception, user_code_location
@@ -64,6 +63,8 @@ async def call_function(reference: str, arguments: Sequence[Any], folders: Seque
 
 def error_for(reference: str, error: Exception) -> PlancError:
     """Translate an exception of a user function into the error that the scenario reports."""
+    from unittest import SkipTest  # Imported late, because it would slow down each worker's start.
+
     if isinstance(error, SkipTest):
         return NotInstalled(str(error), help="")
     if isinstance(error, AssertionError):
