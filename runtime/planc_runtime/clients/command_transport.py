@@ -42,6 +42,12 @@ class CommandTransport:
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
         self.sent = False
+        self.environment: dict[str, str] | None = None
+        """The environment of a load's commands. A call finds its own, after the steps before it."""
+
+    async def prepare(self, endpoint: Endpoint) -> None:
+        """Look up the project's environment once, instead of within each operation's latency."""
+        self.environment = self.environment or _environment(None)
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
@@ -79,6 +85,10 @@ class CommandTransport:
         return
 
 
+def _environment(folder: Path | None) -> dict[str, str]:
+    return {**os.environ, **project_environment.variables(Path.cwd(), folder)}
+
+
 async def run(
     argv: tuple[str, ...], transport: CommandTransport | None = None, folder: Path | None = None
 ) -> dict[str, Any]:
@@ -88,7 +98,7 @@ async def run(
     """
     require_host(f"`{argv[0]}` runs in the project, where it may write any file")
     prefix = PROGRAM_PREFIX.get()
-    env = {**os.environ, **project_environment.variables(Path.cwd(), folder)}
+    env = (transport and transport.environment) or _environment(folder)
     if prefix and shutil.which(argv[0], path=env["PATH"]) is None:
         raise NotSent(f"{argv[0]}: {os.strerror(errno.ENOENT)}")
     if transport is not None:

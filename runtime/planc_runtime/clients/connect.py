@@ -13,7 +13,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, cast
 
 from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
-from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
 from planc_vocabulary.program_lookup import install_extra, install_module
@@ -21,6 +20,7 @@ from planc_vocabulary.protocols import GROUP, PROTOCOLS
 
 if TYPE_CHECKING:
     from planc_runtime.clients.homing import Homing
+    from planc_runtime.clients.transport import Transport
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""

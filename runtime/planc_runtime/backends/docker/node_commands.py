@@ -121,7 +121,7 @@ class ContainerCommands:
         """
         name, program = node.placement.name, command.argv[0]
         lacks = f"the image of {name} cannot execute {program!r}"
-        if shutil.which(command.host_program, path=search_path(Path.cwd())) is None:
+        if not _is_on_host(command.host_program):
             raise CannotRun(f"{lacks}: {_cause(reason)}")
         if running and not command.probe:
             advice = "add it to the image, or run it on a node without an image"
@@ -167,7 +167,6 @@ class ContainerCommands:
         node = self._nodes.get(name)
         if node is None or node.container is None or node.container.spec.image == self._host_image:
             return None
-        on_host = shutil.which(argv[0], path=search_path(Path.cwd())) is not None
         place = node.placement
         connects = any(
             address in word
@@ -175,12 +174,12 @@ class ContainerCommands:
             for address in filter(None, (place.address, place.address6))
         )
         absent = (node.container.id, argv[0])
-        if (on_host and connects) or absent in self._absent:
+        if absent in self._absent or (connects and _is_on_host(argv[0])):
             return None
         try:
             return await self._in_current_container(node.container, argv)
         except NotExecutable:
-            if not on_host:
+            if not _is_on_host(argv[0]):
                 raise NotStarted(f"{argv[0]}: {os.strerror(errno.ENOENT)}") from None
             self._absent.add(absent)
             return None
@@ -196,6 +195,10 @@ class ContainerCommands:
             if current is None or current == known.id:
                 raise
             return await self._api.run(current, argv, _NO_COVERAGE)
+
+
+def _is_on_host(program: str) -> bool:
+    return shutil.which(program, path=search_path(Path.cwd())) is not None
 
 
 def _is_mounted(node: DockerNode, program: str) -> bool:

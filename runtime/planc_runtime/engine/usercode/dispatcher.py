@@ -99,6 +99,11 @@ class UserCode:
         for name in self._config.declaration.variables:
             env(name).value(Scope())
         requirements = requirements_of(self._config.declaration.body)
+        probes = [(e, each) for e in dict.fromkeys(services) for each in probe_functions(e)]
+        if self._uses_workers and probes and (requirements.clients or requirements.functions):
+            # The second worker starts while the first one imports.
+            for host in (TESTER, OBSERVER):
+                self._start_worker(host)
         for client in requirements.clients:
             assert client.python is not None
             search_path = self.folders(client.folder)
@@ -118,10 +123,9 @@ class UserCode:
         for reference in requirements.functions:
             self._keep_from_neighbours(reference)
             await self._find(reference, self.folders(), TESTER)
-        for service in dict.fromkeys(services):
-            for reference in probe_functions(service):
-                self._keep_from_neighbours(reference)
-                await self._find(reference, self.folders(service.folder), OBSERVER)
+        for service, reference in probes:
+            self._keep_from_neighbours(reference)
+            await self._find(reference, self.folders(service.folder), OBSERVER)
 
     def _keep_from_neighbours(self, reference: str) -> None:
         is_bundled = reference.partition(".")[0] in _OWN_PACKAGES
@@ -233,10 +237,13 @@ class UserCode:
 
     async def _worker(self, host: str, part: int = 0) -> WorkerClient:
         """Return the client of a worker process, starting the process on first use."""
+        return await asyncio.shield(self._start_worker(host, part))
+
+    def _start_worker(self, host: str, part: int = 0) -> asyncio.Task[WorkerClient]:
         start_task = self._workers.get((host, part))
         if start_task is None or (start_task.done() and _is_lost(start_task)):
             start_task = self._workers[host, part] = asyncio.create_task(self._open(host, part))
-        return await asyncio.shield(start_task)
+        return start_task
 
     async def _worker_with(
         self, driver: str, folders: Sequence[Path], host: str, part: int

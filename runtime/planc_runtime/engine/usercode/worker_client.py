@@ -247,7 +247,8 @@ class WorkerClient(asyncio.Protocol):
             return operation_ref, (obj.index,)
         if isinstance(obj, RemoteObject):
             return object_ref, (obj.number,)
-        if isinstance(obj, HasSnapshot):
+        # `isinstance` would inspect the protocol again for each object of each status poll.
+        if issubclass(type(obj), HasSnapshot):
             return serialization.identity, (obj.seen(),)
         if serialization.is_data(obj):
             return serialization.reduce_data(obj)
