@@ -305,7 +305,8 @@ class DockerNode:
         incarnation, container = self.incarnation, self.container
         if incarnation is None or container is None:
             return skipped(f"{self._placement.name} was already {self.state.value}")
-        self._is_listening()  # The next incarnation is ready only when it listens too.
+        if not self._has_listened:
+            self._is_listening()  # The next incarnation is ready only when it listens too.
         await self.coverage.save(incarnation.pid, name, is_paused=bool(self.pauses))
         started = time.monotonic()
         incarnation.asked = end_state
