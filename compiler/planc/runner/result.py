@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from planc.errors import UsageError
+from planc.runner.time_account import TimeAccount
 from planc_runtime.results.progress_messages import (
     ErrorInTest,
     ImageAdvanced,
@@ -39,6 +40,13 @@ class RunningScenario:
     """The start time, on the runner's monotonic clock."""
     phase: str = ""
     text: str = ""
+    run: str = ""
+
+    @property
+    def activity(self) -> str:
+        """What it is doing, such as "stress run, load: crash db"."""
+        phase = ", ".join(filter(None, (self.run and f"{self.run} run", self.phase)))
+        return ": ".join(filter(None, (phase, self.text)))
 
 
 @dataclass(slots=True)
@@ -59,6 +67,7 @@ class RunProgress:
     wants_terminal: bool = False
     notices: list[str] = field(default_factory=list)
     """Lines about builds, pulls and slow starts, which a display removes as it prints them."""
+    time: TimeAccount = field(default_factory=TimeAccount)
 
     def apply(self, line: str, now: float) -> ScenarioResult | None:
         """Apply a progress line, and return the result if it ends a scenario."""
@@ -68,15 +77,19 @@ class RunProgress:
                 self.backend = message.backend
             case ScenarioStarted(id=id):
                 self.running[id] = RunningScenario(id, message.title or id, message.line, now)
-            case ScenarioAdvanced() if message.id in self.running:
-                scenario = self.running[message.id]
-                scenario.phase, scenario.text = message.phase or scenario.phase, message.text
+            case ScenarioAdvanced():
+                self.time.advance(message, now)
+                if scenario := self.running.get(message.id):
+                    scenario.text = message.text
+                    if message.phase:
+                        scenario.phase, scenario.run = message.phase, message.run
             case ImageAdvanced():
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:
                     self.running[message.id].text = message.text
             case ScenarioResult():
                 self.running.pop(message.id, None)
+                self.time.end(message.id, now)
                 self.outcomes.append(message)
                 return message
             case ErrorInTest():
@@ -148,6 +161,7 @@ def combine(parts: Sequence[RunResult]) -> RunResult:
         error=last.error,
         help=last.help,
         finished=last.finished and not any(each.ended_abruptly for each in ran),
+        time=TimeAccount.total([each.progress.time for each in ran]),
     )
     # A part that could not run takes precedence over a part that failed.
     status = max((each.status for each in ran), key=lambda each: (each not in (0, 1), each))

@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -111,6 +112,7 @@ class Lifecycle:
                 if self.hold is not None:
                     await self.hold(parameters)
             finally:
+                self.config.show_phase(Phase.STOP)
                 self.missed_deadlines.close()
                 await self._tear_down()
                 self.recorder.close()
@@ -146,6 +148,7 @@ class Lifecycle:
     async def _drive(self, parameters: Mapping[str, Any]) -> None:
         """Execute the scenario body, and cancel it when its timeout expires."""
         self.recorder.emit("scenario", phase="drive")
+        self.config.show_phase(Phase.CHECK)
         # Without nodes there is no default timeout, because a simulation detects deadlocks.
         is_limited = self.config.declaration.timeout is not None or self.topology.nodes()
         seconds = self.time_limit.seconds if is_limited else None
@@ -201,6 +204,7 @@ class Lifecycle:
     async def _heal(self) -> None:
         """Heal all faults that are still active."""
         self.recorder.emit("scenario", phase="heal")
+        self.config.show_phase(Phase.CHECK, "the checks after the last statement")
         await self.faults.heal_all()
 
     async def _check(self, *, completed: bool) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.options import Options
@@ -77,6 +78,12 @@ class ScenarioConfig:
         if location is None:
             return PlanLine(self.declaration.plan.source, 0)
         return locate(location, self.declaration.plan.source)
+
+    def show_phase(self, phase: Phase, text: str = "") -> None:
+        """Report progress. This is no event of the scenario, because it describes real time."""
+        if (listener := self.options.progress) is not None:
+            run = self.run if self.run is Run.STRESS else ""
+            listener({"kind": "phase", "phase": phase, "text": text, "run": run})
 
     def rng(self, *name: Any) -> Random:
         """Return a random stream that depends only on the seed and its name."""

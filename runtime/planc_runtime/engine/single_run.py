@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backend_support.seat import Seat
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
@@ -82,8 +83,10 @@ def run_once(
         ProjectRoot.current = config.root
         Seat.current = None if options.seat is None else Seat(options.seat)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
+        config.show_phase(Phase.BUILD)
         build_programs([*services, *declaration.builds], config)
         began = time.perf_counter()
+        config.show_phase(Phase.START)
         allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         fault_kinds |= options.prepared_faults
@@ -120,6 +123,7 @@ def run_once(
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
                 coverage.store()
+    config.show_phase(Phase.ENDED)
     if not redactor:
         return FinishedRun(summary, notes)
     # The joint summary quotes these errors, and is written after the folder has been redacted.

@@ -324,17 +324,8 @@ class Session:
         return lambda event: self._on_event(node_id, event)
 
     def _on_event(self, node_id: str, event: dict[str, Any]) -> None:
-        if event["kind"] == "image":
-            message = progress_messages.ImageAdvanced(node_id, event["text"], event["milestone"])
+        if (message := progress_messages.of_event(node_id, event)) is not None:
             (self._emit_from_worker if self._is_worker else self._emit)(message)
-        elif self._is_worker:
-            return
-        elif event["kind"] == "scenario":
-            self._emit(progress_messages.ScenarioAdvanced(node_id, event["phase"], "", event["t"]))
-        elif event["kind"] == "step":
-            self._emit(
-                progress_messages.ScenarioAdvanced(node_id, "drive", event["text"], event["t"])
-            )
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:

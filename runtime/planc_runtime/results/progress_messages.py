@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, fields
+from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -21,6 +22,19 @@ _REPETITION = re.compile(r"[-\[]planc_repeat\d+\]?$")
 """The suffix that numbers a repetition in a pytest node id."""
 _CASE = re.compile(r"((?:^|::)\w+)\[.*\]$", re.DOTALL)
 """A test name with its case, which may itself contain `::`."""
+
+
+class Phase(StrEnum):
+    """What a run of a scenario spends its time on. The values are shown to users."""
+
+    BUILD = "building"
+    START = "starting"
+    LOAD = "load"
+    CHECK = "waits and checks"
+    """Every statement outside of a load, and the checks that follow the last one."""
+    STOP = "stopping"
+    ENDED = "ended"
+    """The run is over, but the scenario may have another."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,8 +59,11 @@ class ScenarioAdvanced:
 
     id: str
     phase: str = ""
+    """A `Phase`. It is empty for a step, which continues the current phase."""
     text: str = ""
     t: float = 0.0
+    run: str = ""
+    """The kind of the run that enters the phase, such as "stress"."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,6 +198,18 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "finished": SessionFinished,
 }
 _KINDS = {message_type: kind for kind, message_type in _TYPES.items()}
+
+
+def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
+    """Return the message for an event of a running scenario, if a display needs one."""
+    match event["kind"]:
+        case "image":
+            return ImageAdvanced(node_id, event["text"], event["milestone"])
+        case "phase":
+            return ScenarioAdvanced(node_id, event["phase"], event["text"], run=event["run"])
+        case "step":
+            return ScenarioAdvanced(node_id, text=event["text"], t=event["t"])
+    return None
 
 
 def encode(message: ProgressLine) -> str:

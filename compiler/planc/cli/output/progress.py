@@ -1,4 +1,4 @@
-"""The progress display of a run: live lines on a terminal, and one line per scenario elsewhere."""
+"""The progress display of a run: live lines on a terminal, and appended lines elsewhere."""
 
 from __future__ import annotations
 
@@ -6,13 +6,14 @@ import contextlib
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from planc.cli.console import colored, rich_console
 from planc.runner.pytest_supervisor import RunObserver
-from planc.runner.result import RunProgress
+from planc.runner.result import RunningScenario, RunProgress
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -30,6 +31,9 @@ STYLE = {
 }
 MAX_RUNNING = 8
 """The maximum number of running scenarios that are listed."""
+MIN_SILENCE, MAX_SILENCE = 10.0, 60.0
+"""The seconds without a line after which a log lists the running scenarios. Between these limits
+it is a tenth of the elapsed time, so that a run of hours does not flood the log."""
 
 
 @contextlib.contextmanager
@@ -49,25 +53,40 @@ def progress_display() -> Iterator[RunObserver]:
 
 
 class LineDisplay:
-    """Prints one line when a scenario ends, for files and CI logs."""
+    """Prints one line when a scenario ends, and the running ones after a silence, for CI logs."""
 
-    def __init__(self) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
+        self._began = self._last_line = clock()
         self.number = 0
         self.expected: int | None = None
 
     def ended(self, outcome: ScenarioResult) -> None:
         self.number += 1
         total_suffix = f"/{self.expected}" if self.expected else ""
-        print(
+        self._print(
             f"[{self.number}{total_suffix}] {outcome.verdict:<12} {outcome.line}  {outcome.title}"
-            f" ({outcome.wall:.1f} s)",
-            flush=True,
+            f" ({outcome.wall:.1f} s)"
         )
 
     def tick(self, progress: RunProgress) -> None:
         self.expected = progress.expected
         while progress.notices:
-            print(progress.notices.pop(0), flush=True)
+            self._print(progress.notices.pop(0))
+        now = self._clock()
+        if now - self._last_line >= min(max(MIN_SILENCE, (now - self._began) / 10), MAX_SILENCE):
+            self._list_running(progress, now)
+
+    def _list_running(self, progress: RunProgress, now: float) -> None:
+        for each in list(progress.running.values())[:MAX_RUNNING]:
+            line = f"running      {each.line}  {each.title} ({now - each.since:.0f} s)"
+            self._print(sanitize(" ".join(f"{line}  {each.activity}".rstrip().splitlines())))
+        if (hidden := len(progress.running) - MAX_RUNNING) > 0:
+            self._print(f"running      {hidden} more")
+
+    def _print(self, line: str) -> None:
+        self._last_line = self._clock()
+        print(line, flush=True)
 
     def leave(self) -> None:
         """Do nothing, because this display does not redraw."""
@@ -77,6 +96,8 @@ class NoticeDisplay(LineDisplay):
     """Prints only the builds and slow starts, for a run whose verdict the user did not ask for."""
 
     def ended(self, outcome: ScenarioResult) -> None: ...
+
+    def _list_running(self, progress: RunProgress, now: float) -> None: ...
 
 
 class LiveDisplay:
@@ -108,22 +129,17 @@ class LiveDisplay:
         while progress.notices:
             self.console.print(Text(progress.notices.pop(0), "bright_black"))
         now = time.monotonic()
-        rows = [
-            self._running(each.title, each.phase, each.text, now - each.since)
-            for each in list(progress.running.values())[:MAX_RUNNING]
-        ]
+        rows = [self._running(each, now) for each in list(progress.running.values())[:MAX_RUNNING]]
         hidden = len(progress.running) - len(rows)
         self.live.update(Group(*rows, self._total(progress, hidden, now)))
 
-    def _running(self, title: str, phase: str, text: str, elapsed: float) -> Text:
+    def _running(self, scenario: RunningScenario, now: float) -> Text:
         from rich.text import Text
 
         line = Text(no_wrap=True, overflow="ellipsis")
         line.append("running      ", "cyan")
-        line.append(title)
-        line.append(f"  {elapsed:.0f} s", "bright_black")
-        if phase or text:
-            line.append(f"  {phase}{': ' if phase and text else ''}{text}", "bright_black")
+        line.append(scenario.title)
+        line.append(f"  {now - scenario.since:.0f} s  {scenario.activity}".rstrip(), "bright_black")
         return line
 
     def _total(self, progress: RunProgress, hidden: int, now: float) -> Text:

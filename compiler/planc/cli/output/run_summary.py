@@ -16,6 +16,7 @@ from planc.runner.report_dir import LOG, display_path, log_tail
 from planc.runner.report_pipeline import RunReports
 from planc.runner.request import RunRequest
 from planc.runner.result import BAD_USAGE, INTERRUPTED, NO_TESTS, RunResult, signal_name, totals
+from planc.runner.time_account import TimeAccount
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
 from planc_vocabulary.text_sanitizer import sanitize
 
@@ -25,6 +26,10 @@ if TYPE_CHECKING:
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40
 """The number of lines of pytest's output that are shown if it could not run."""
+LONG_RUN = 10.0
+"""The seconds from which a run says where its time went."""
+_NOTABLE_SHARE = 0.1
+"""The share of the time from which the slowest statement is named."""
 
 
 def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: RunReports) -> None:
@@ -46,6 +51,8 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
     print(f" on {request.backend}{also}, {verdicts.seeds(outcomes)}")
     verdicts.show_unavailable(console, outcomes, request.backend)
+    if result.wall >= LONG_RUN and result.progress.time.runs:
+        print(sanitize(f"time:   {describe_time(result.progress.time, result.wall)}"))
     print(f"report: {display_path(reports / 'index.html')}")
     files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]
     if len(files) > MAX_LISTED_FILES:
@@ -56,6 +63,22 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     if run.coverage is not None:
         for line in _coverage_lines(run.coverage, reports):
             print(sanitize(line))
+
+
+def describe_time(time: TimeAccount, wall: float) -> str:
+    """Return the seconds of each phase of the runs, with the largest first."""
+    total = sum(time.phases.values())
+    ranked = sorted(time.phases.items(), key=lambda each: -each[1])
+    phases = ", ".join(f"{name} {seconds:.0f} s" for name, seconds in ranked if round(seconds))
+    at_once = f", up to {time.peak} at once" if time.peak > 1 else ""
+    runs = f"{total:.0f} s in {time.runs} run{'s' * (time.runs > 1)}{at_once}"
+    parts = [f"{runs} ({phases})" if phases else runs]
+    if outside := round(max(0.0, wall - time.busy)):
+        parts.append(f"{outside} s outside of them")
+    text, seconds = max(time.statements.items(), key=lambda each: each[1], default=("", 0.0))
+    if seconds >= max(1.0, _NOTABLE_SHARE * total):
+        parts.append(f"longest wait, {seconds:.0f} s: {text}")
+    return "; ".join(parts)
 
 
 def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:

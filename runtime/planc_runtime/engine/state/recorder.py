@@ -11,6 +11,7 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 from typing import Any
 
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
@@ -79,6 +80,10 @@ class Recorder:
 
     def emit_step(self, location: SourceLocation | None, text: str) -> None:
         self.emit("step", line=str(self._config.line(location)), text=text)
+
+    def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
+        if not self.quiet and self._config.options.progress is not None:
+            self._config.show_phase(phase, self._config.line(statement).text.strip())
 
     def note(self, text: str) -> None:
         """Record an incidental error that does not affect the observations."""

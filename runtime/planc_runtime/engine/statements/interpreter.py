@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Any
 
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -237,6 +238,7 @@ class Interpreter:
         return declared
 
     async def wait(self, seconds: Any) -> None:
+        self._recorder.show_phase(Phase.CHECK, caller_location())
         await self._steps.wait(seconds)
 
     def mark(self, name: Any) -> None:
@@ -310,9 +312,11 @@ class Interpreter:
     # --- expectations --------------------------------------------------------------------------
 
     async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
+        self._recorder.show_phase(Phase.CHECK, caller_location())
         await self._steps.eventually(marked(caller_location(), xfail), condition, within)
 
     async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
+        self._recorder.show_phase(Phase.CHECK, caller_location())
         await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
     def always(self, condition: Any, *, xfail: str = "") -> None:
@@ -331,6 +335,7 @@ class Interpreter:
     async def expect(
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
     ) -> None:
+        self._recorder.show_phase(Phase.CHECK, caller_location())
         await self._steps.expect(marked(caller_location(), xfail), expectation, window)
 
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:

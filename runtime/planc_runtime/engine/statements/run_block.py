@@ -14,6 +14,7 @@ from functools import partial
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.template_rendering import number
@@ -227,6 +228,8 @@ class BlockRunner:
         timeout_error: PlancError | None = None
         record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
         self._phases.load_since = record.start if workloads else None
+        if workloads or suites:
+            self._recorder.show_phase(Phase.LOAD)
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -301,6 +304,7 @@ class BlockRunner:
             record.end = record.end or self._context.now()
             self._phases.load_since = None
             self._phases.blocks.append(record)
+            self._recorder.show_phase(Phase.CHECK)
             self._oplog.history.merge(self._oplog.unmerged)
             self._oplog.unmerged.clear()
             self._oplog.forked.clear()

@@ -1,0 +1,76 @@
+"""The account of where the real time of a run went, kept from its progress messages."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced
+
+
+class _Activity(NamedTuple):
+    phase: str
+    text: str
+    since: float
+
+
+def _seconds() -> defaultdict[str, float]:
+    return defaultdict(float)
+
+
+@dataclass(slots=True)
+class TimeAccount:
+    """Seconds are summed over all runs, so those of concurrent runs exceed the elapsed time."""
+
+    phases: defaultdict[str, float] = field(default_factory=_seconds)
+    statements: defaultdict[str, float] = field(default_factory=_seconds)
+    """The seconds of each statement outside of a load, by its text."""
+    runs: int = 0
+    peak: int = 0
+    """The largest number of runs at once."""
+    busy: float = 0.0
+    """The seconds in which at least one run executed."""
+    _current: dict[str, _Activity] = field(default_factory=dict)
+    _busy_since: float = 0.0
+
+    def advance(self, message: ScenarioAdvanced, now: float) -> None:
+        if message.phase == Phase.ENDED:
+            self.end(message.id, now)
+            return
+        if previous := self._current.get(message.id):
+            self._book(previous, now)
+            phase = message.phase or previous.phase
+        elif phase := message.phase:
+            self.runs += 1
+            self._busy_since = self._busy_since if self._current else now
+        else:
+            return
+        self._current[message.id] = _Activity(phase, message.text, now)
+        self.peak = max(self.peak, len(self._current))
+
+    def end(self, scenario: str, now: float) -> None:
+        if (previous := self._current.pop(scenario, None)) is None:
+            return
+        self._book(previous, now)
+        if not self._current:
+            self.busy += now - self._busy_since
+
+    def _book(self, activity: _Activity, now: float) -> None:
+        self.phases[activity.phase] += now - activity.since
+        if activity.phase == Phase.CHECK and activity.text:
+            self.statements[activity.text] += now - activity.since
+
+    @classmethod
+    def total(cls, parts: Sequence[TimeAccount]) -> TimeAccount:
+        """Return the account of runs that followed each other."""
+        total = cls()
+        for part in parts:
+            for sums, own in ((total.phases, part.phases), (total.statements, part.statements)):
+                for name, seconds in own.items():
+                    sums[name] += seconds
+            total.runs += part.runs
+            total.busy += part.busy
+            total.peak = max(total.peak, part.peak)
+        return total

@@ -1,0 +1,83 @@
+"""A long run shows what it is doing, and where its time went."""
+
+from __future__ import annotations
+
+import pytest
+
+from planc.cli.output.progress import LineDisplay, NoticeDisplay
+from planc.cli.output.run_summary import describe_time
+from planc.runner.result import RunProgress, RunResult, combine
+from planc_runtime.results.progress_messages import (
+    Phase,
+    ScenarioAdvanced,
+    ScenarioResult,
+    ScenarioStarted,
+    encode,
+)
+
+
+def progress_of(*timeline):
+    progress = RunProgress()
+    for now, message in timeline:
+        progress.apply(encode(message), now)
+    return progress
+
+
+def two_scenarios():
+    return progress_of(
+        (1, ScenarioAdvanced("a", Phase.START)),
+        (3, ScenarioAdvanced("a", Phase.LOAD)),
+        (4, ScenarioAdvanced("b", Phase.START)),
+        (5, ScenarioAdvanced("a", text="crash db")),
+        (6, ScenarioAdvanced("b", Phase.CHECK, "wait 8s")),
+        (13, ScenarioAdvanced("a", Phase.STOP)),
+        (14, ScenarioAdvanced("a", Phase.ENDED)),
+        (14, ScenarioResult("b")),
+        (16, ScenarioAdvanced("a", Phase.LOAD)),
+        (19, ScenarioAdvanced("a", Phase.ENDED)),
+        (20, ScenarioResult("a")),
+    )
+
+
+def test_the_time_of_concurrent_runs_is_summed_by_phase():
+    assert describe_time(two_scenarios().time, 20) == (
+        "26 s in 3 runs, up to 2 at once (load 13 s, waits and checks 8 s, starting 4 s, "
+        "stopping 1 s); 4 s outside of them; longest wait, 8 s: wait 8s"
+    )
+
+
+def test_the_phases_of_a_profile_share_one_account():
+    result = combine([RunResult(0, two_scenarios(), 20, interrupted=False) for _ in range(2)])
+    line = describe_time(result.progress.time, result.wall)
+    assert line.startswith("52 s in 6 runs, up to 2 at once (load 26 s,")
+    assert "; 8 s outside of them;" in line
+
+
+def lines_until(display_type, seconds, capsys):
+    """Return the output of each second in which a display prints something."""
+    progress = progress_of(
+        (0, ScenarioStarted("a", title="it recovers", line="a.plan:3")),
+        (0, ScenarioAdvanced("a", Phase.LOAD, run="stress")),
+        (0, ScenarioAdvanced("a", text='exec "x\n::error::\x1b[2J"')),
+    )
+    now = 0
+    display, printed = display_type(lambda: now), {}
+    for now in range(seconds):
+        display.tick(progress)
+        if text := capsys.readouterr().out:
+            printed[now] = text
+    return printed
+
+
+def test_a_log_lists_the_running_scenarios_after_a_silence(capsys: pytest.CaptureFixture[str]):
+    printed = lines_until(LineDisplay, 3600, capsys)
+    times = list(printed)
+    assert times[:3] == [10, 20, 30]
+    assert times[-1] - times[-2] == 60
+    [line] = printed[10].splitlines()
+    assert line.startswith('running      a.plan:3  it recovers (10 s)  stress run, load: exec "x')
+    assert "\x1b" not in line
+
+
+def test_a_run_that_the_user_did_not_ask_for_stays_silent(capsys: pytest.CaptureFixture[str]):
+    assert lines_until(NoticeDisplay, 100, capsys) == {}
