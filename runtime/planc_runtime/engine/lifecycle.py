@@ -12,7 +12,6 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -55,6 +54,7 @@ from planc_runtime.faults.uninterruptible import GRACE, POD_GRACE, PROTECTION, P
 from planc_runtime.history.session_links import write_links
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 
 

@@ -8,13 +8,13 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import IN_ROUNDS

@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backend_support.seat import Seat
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
@@ -45,6 +44,7 @@ from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.file_names import make_portable
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget

@@ -11,7 +11,6 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 from typing import Any
 
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
@@ -22,6 +21,7 @@ from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 

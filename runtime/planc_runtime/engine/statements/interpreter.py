@@ -10,7 +10,6 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Any
 
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -52,6 +51,7 @@ from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
 
 NODES_START = "the nodes start after the fault"

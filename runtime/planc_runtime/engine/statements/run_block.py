@@ -14,7 +14,6 @@ from functools import partial
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.results.progress_messages import Phase
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.template_rendering import number
@@ -35,6 +34,7 @@ from planc_runtime.plan.actions import Action, Fault
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
