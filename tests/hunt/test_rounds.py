@@ -222,7 +222,7 @@ def test_no_wait_outlasts_a_node_that_has_exited_for_good(planc: Planc) -> None:
         "crash app for 10ms",
         "wait until app.exit == 3 within 1min",
         # A statement beside a wait may start the node.
-        "together {\n eventually within 300ms ready(web)\n wait 10ms\n }",
+        "together {\n eventually within 300ms ready(web)\n restart other for 1s\n }",
         *waits,
         "wait until ready(web) within 5min",
     ]

@@ -91,6 +91,7 @@ def _run_and_join(
     if not _needs_declared_run(first, runs, config):
         return first.summary, folder
     set_aside(folder, Run.STRESS, alias_of(folder, options))
+    config = first.with_failures(config)
     second = run_once(config, parameters, new_summary())
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
     if has_leftovers and second.summary.verdict is not ScenarioVerdict.PASSED:

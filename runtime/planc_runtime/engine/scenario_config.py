@@ -43,6 +43,10 @@ class ScenarioConfig:
     """True if the data of an earlier run has outlived its cluster."""
     pairs_only: bool = False
     """True if a stress run is repeated, because the service turned away its larger clumps."""
+    has_failed_before: bool = False
+    """True if the stress run has failed the scenario, whatever this run shows."""
+    earlier_outages: frozenset[tuple[str, str]] = frozenset()
+    """The workloads and operations by which the stress run fails, unless this run exempts them."""
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
 
     @property

@@ -253,7 +253,7 @@ class Conditions:
         if after is not None:
             return
         if dead:
-            raise not_in_time(replace(last, seen=[*last.seen, _ended_early(dead)]), within, None)
+            raise _in_vain(last, within, dead)
         extension, last = await self._extend(condition, within, began, last)
         if extension is None or extension.evidence is not Evidence.HOLDS:
             raise not_in_time(last, within, extension)
@@ -309,8 +309,10 @@ class Conditions:
             raise
         return monitor.verdict(wanted)
 
-    def load_expired(self, last: Sample, seconds: float, since: float) -> PlancError:
+    def load_expired(self, last: Sample, seconds: float, since: float, dead: str) -> PlancError:
         """Return the error of a `run ... until`, whose wait cannot be extended without its load."""
+        if dead:
+            return _in_vain(last, seconds, dead)
         cause = self.extender.overload.explain_delay(since)
         return not_in_time(
             last, seconds, Extension(Evidence.SLOW, seconds, cause) if cause else None
@@ -346,6 +348,10 @@ def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> Pl
     if extension is not None and extension.evidence is Evidence.SLOW:
         return Overloaded(f"inconclusive: {measured}, but {extension.cause}: {seen}")
     return WaitTimedOut(f"{measured}: {seen}", *last.quotes)
+
+
+def _in_vain(last: Sample, seconds: float, dead: str) -> PlancError:
+    return not_in_time(replace(last, seen=[*last.seen, _ended_early(dead)]), seconds, None)
 
 
 def _evidence_of(sample: Sample, seconds: float) -> Evidence:

@@ -70,7 +70,7 @@ from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 
-Spawn = Callable[[Coroutine[Any, Any, None]], object]
+Spawn = Callable[[Coroutine[Any, Any, None]], asyncio.Task[None]]
 
 _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
 """True once `repeat every` has finished a round. Its last round is always cut off by the block."""
@@ -172,7 +172,7 @@ class FaultInjector:
                 )
                 await self._loop(entry, range(times), lambda _: action.actions)
             case RepeatEvery():
-                self._in_background(_with_location(action, self._repeat(action, entry)))
+                self._in_background(action, self._repeat(action, entry))
             case When():
                 holds = await evaluate(action.condition, self._context.scope())
                 complete()
@@ -253,10 +253,21 @@ class FaultInjector:
         try:
             async with asyncio.TaskGroup() as group:
                 for action in actions:
-                    group.create_task(self.perform(action, self.plan(action)))
+                    self.branch(group.create_task, self.perform(action, self.plan(action)), action)
         except ExceptionGroup as errors:
             # A failed step has to reach the verdict as itself, not as an internal error.
             raise errors.exceptions[0] from None
+
+    def branch(
+        self,
+        spawn: Spawn,
+        work: Coroutine[Any, Any, None],
+        *actions: Action,
+        is_awaited: bool = True,
+    ) -> None:
+        """Spawn the execution of some actions. See `FaultTopology.branch`."""
+        may_start = any(map(_may_start_node, actions))
+        self._topology.branch(partial(spawn, work), may_start=may_start, is_awaited=is_awaited)
 
     async def _run_in_sequence(self, actions: Sequence[Action]) -> None:
         for action, entry in [(action, self.plan(action)) for action in actions]:
@@ -276,11 +287,11 @@ class FaultInjector:
                 pending.complete(entry)
             await self._run_in_sequence(body(value))
 
-    def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
+    def _in_background(self, action: Action, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
             work.close()
             raise StepFailed("`repeat every` needs a block with an end around it: run or over")
-        self._spawn(work)
+        self.branch(self._spawn, _with_location(action, work), action, is_awaited=False)
 
     async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
         rng = self._stream(action)
@@ -363,7 +374,7 @@ class FaultInjector:
             return
         if _is_rolling(fault):
             rolling = self._rolling(fault, targets, stated_duration, rng, entry)
-            await self._run_or_spawn(_with_location(fault, rolling))
+            await self._run_or_spawn(fault, rolling)
             return
         if fault.kind == "resume":
             await self._faults.heal_of(targets.all, {"pause"})
@@ -372,9 +383,7 @@ class FaultInjector:
         injected = await self._inject(fault, targets, rng)
         pending.complete(entry)
         if (duration := _duration(fault, stated_duration)) is not None:
-            await self._run_or_spawn(
-                _with_location(fault, self._heal_after(fault, injected, duration))
-            )
+            await self._run_or_spawn(fault, self._heal_after(fault, injected, duration))
 
     async def _arm(
         self, fault: Fault, targets: Targets, stated_duration: float | None, rng: Random
@@ -391,11 +400,11 @@ class FaultInjector:
         except Missing as missing:
             self._faults.miss(fault, missing.message)
 
-    async def _run_or_spawn(self, work: Coroutine[Any, Any, None]) -> None:
+    async def _run_or_spawn(self, fault: Fault, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
-            await work
+            await _with_location(fault, work)
         else:
-            self._spawn(work)
+            self._in_background(fault, work)
 
     async def _rolling(
         self,
@@ -422,7 +431,7 @@ class FaultInjector:
             if duration is not None and (every is None or duration <= every):
                 await self._heal_after(fault, injected, duration)
             elif duration is not None and self._spawn is not None:
-                self._spawn(_with_location(fault, self._heal_after(fault, injected, duration)))
+                self._in_background(fault, self._heal_after(fault, injected, duration))
             if every is not None:
                 await asyncio.sleep(max(0.0, began + every - self._context.now()))
 
@@ -514,6 +523,22 @@ def is_triggered(action: Action) -> bool:
     if isinstance(action, Sequence_):
         return bool(action.actions) and all(map(is_triggered, action.actions))
     return isinstance(action, Fault) and action.trigger is not None
+
+
+def _may_start_node(action: Action) -> bool:
+    """A `heal` may, and the body of a `for` is not known before it runs."""
+    match action:
+        case Step():
+            return False
+        case Fault():
+            return action.kind == "start" or action.kind in HEALED_BY_START
+        case Sequence_() | Together() | Repeat() | RepeatEvery():
+            return any(map(_may_start_node, action.actions))
+        case When():
+            return any(map(_may_start_node, (*action.then, *action.otherwise)))
+        case Pick():
+            return any(_may_start_node(e) for choice in action.choices for e in choice.actions)
+    return True
 
 
 def _is_rolling(fault: Fault) -> bool:

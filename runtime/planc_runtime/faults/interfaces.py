@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
@@ -77,6 +78,14 @@ class FaultTopology(Protocol):
 
     def client_hosts(self) -> Sequence[str]:
         """Return the hosts of clients, callers and mocks."""
+
+    def branch(
+        self, spawn: Callable[[], asyncio.Task[None]], *, may_start: bool, is_awaited: bool = True
+    ) -> None:
+        """Spawn statements that run beside others, whose waits they may end by starting a node.
+
+        `is_awaited` says that the caller executes no further statement until they have ended.
+        """
 
 
 class Evaluator(Protocol):

@@ -27,6 +27,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
@@ -45,6 +46,7 @@ _SILENCE_TIMEOUT = 5.0
 """Further seconds without an answer after which the remaining keys stay unread."""
 PAUSE = 0.1
 PROBE = "planc-probe"
+_NOT_AWAITED = "since an earlier check, and the wait ended early, because the scenario has failed"
 _STORING_VERBS = frozenset({"write", "cas", "append"})
 _VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
 """The changes whose persistence a final read can verify."""
@@ -57,6 +59,7 @@ class FinalReads:
 
     config: ScenarioConfig
     world: World
+    recorder: Recorder
     oplog: OperationLog
     phases: RunPhases
     client_factory: ClientFactory
@@ -77,9 +80,7 @@ class FinalReads:
                 continue
             if (workload.on.name, reader.client) in unavailable:
                 continue
-            probe = (
-                _Probe() if self.reserved_keys.has_fixed_keys(workload) else await reader.probe()
-            )
+            probe = await self._probe(workload, reader)
             if probe.error:
                 reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
                 unavailable.add((workload.on.name, reader.client))
@@ -90,6 +91,20 @@ class FinalReads:
             if not probe.read_back:
                 self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
+
+    async def _probe(self, workload: Workload, reader: _Reader) -> _Probe:
+        """Wait until a cluster serves. A scenario that has failed waits only once for an outage."""
+        if self.reserved_keys.has_fixed_keys(workload):
+            return _Probe()
+        cluster, began = workload.on.name, self.phases.now()
+        # A simulation waits for free, and its seeds must keep their histories.
+        is_repeat = self.world.real_time and self.phases.waited_in_vain(cluster) > 0
+        probe = await reader.probe(is_awaited=not (is_repeat and self.recorder.is_decided))
+        if probe.error:
+            self.phases.add_vain_wait(cluster, began)
+        else:
+            self.phases.vain_waits.pop(cluster, None)
+        return probe
 
     async def read_finals_of_calls(self, *, each_node: bool) -> None:
         """In a scenario without a load, read every key that calls changed into its history."""
@@ -325,7 +340,9 @@ class _Reader:
         topology = self.client_factory.topology
         return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
 
-    async def probe(self, retry_for: float = RECOVERY_TIMEOUT) -> _Probe:
+    async def probe(
+        self, retry_for: float = RECOVERY_TIMEOUT, *, is_awaited: bool = True
+    ) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         write, read = operation_of(self.client, "write"), keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
@@ -352,6 +369,9 @@ class _Reader:
                 error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
                 if error and (dead := self._why_in_vain):
                     return _Probe(False, f"because {dead}: {ending}", node)
+                # The first two values are of different types.
+                if error and not is_awaited and number > 1:
+                    return _Probe(False, f"{_NOT_AWAITED}: {ending}", node)
                 await asyncio.sleep(PAUSE)
         finally:
             await connection.close()

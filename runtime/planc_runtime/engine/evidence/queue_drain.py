@@ -76,6 +76,11 @@ class QueueDrain:
             ]
             if not incomplete or are_accounted_for(self.oplog.history, self.faults.at_steps()):
                 return
+            used = [node for _, e in incomplete for node in self.topology.nodes_of(e.cluster)]
+            if dead := self.topology.all_dead(used):
+                remark = f"the wait for missing messages ended early, because {dead}"
+                self.extender.summary.remarks.append(remark)
+                return
             for queue, consumer in incomplete:
                 for endpoint in consumer.endpoints:
                     await self._dequeue_all(consumer, [endpoint], set(queue.takes), deadline)

@@ -303,6 +303,9 @@ class SubscriptionRunner:
         idle = now - max(began, member.progressed)
         if subscriber.error is not None:
             member.doubt = f"it could not reconnect ({subscriber.error})"
+            if dead := self.topology.all_dead(self.topology.nodes_of(member.cluster)):
+                member.doubt += f"; the wait ended early, because {dead}"
+                return False
             return idle < 2 * PATIENCE
         disturbed = (inf if each.end is None else each.end for each in self.faults.windows())
         if subscriber.heard_at < max(disturbed, default=-inf) and not subscription.has_gap():

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
@@ -24,8 +25,8 @@ OBSERVER = "planc"
 TESTER = "tester"
 """The host that steps come from. Link faults affect it like any other client."""
 
-IS_CONCURRENT: ContextVar[bool] = ContextVar("planc_concurrent", default=False)
-"""Whether other statements run beside this one. Any of them may start a node."""
+_BLOCKED: ContextVar[tuple[object, ...]] = ContextVar("planc_blocked_branches", default=())
+"""The branches that cannot go on before the current statement has ended."""
 
 
 @dataclass(slots=True)
@@ -52,6 +53,8 @@ class Topology:
     """The names that nodes of several clusters have."""
     key_suffix: str = field(init=False, default="")
     """The end of every key's name, if the nodes may hold the data of earlier runs."""
+    _starters: dict[object, asyncio.Task[None]] = field(init=False, default_factory=dict)
+    """The branches of the scenario that have a statement which may start a node."""
 
     def __post_init__(self) -> None:
         self.reply_cuts = ReplyCuts() if self.world.real_time else None
@@ -65,12 +68,26 @@ class Topology:
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())
 
+    def branch(
+        self, spawn: Callable[[], asyncio.Task[None]], *, may_start: bool, is_awaited: bool = True
+    ) -> None:
+        """See `FaultTopology`."""
+        branch = object()
+        token = _BLOCKED.set((*(_BLOCKED.get() if is_awaited else ()), branch))
+        try:
+            task = spawn()
+        finally:
+            _BLOCKED.reset(token)
+        if may_start and self.world.real_time:
+            self._starters[branch] = task
+            task.add_done_callback(lambda _: self._starters.pop(branch))
+
     def dead_nodes(self) -> list[ClusterNode]:
         """Return the nodes that have exited by themselves, and that nothing starts during a wait.
 
         A simulation has none, because it waits for free and its seeds must keep their histories.
         """
-        if not self.world.real_time or IS_CONCURRENT.get():
+        if not self.world.real_time or self._starters.keys() - _BLOCKED.get():
             return []
         crashed = (each for each in self.nodes() if each.state is NodeState.CRASHED)
         return [each for each in crashed if not (each.killed or each.external or each.restarting)]
@@ -84,6 +101,11 @@ class Topology:
         if started[1:]:
             return f"{names} have exited, and nothing restarts them"
         return f"{names} has exited, and nothing restarts it"
+
+    def dependants_of(self, cluster: str) -> set[str]:
+        """Return a cluster with those that wait for its start, also indirectly."""
+        direct = (first for first, second in self.dependencies if second == cluster)
+        return {cluster}.union(*map(self.dependants_of, direct))
 
     def tag_of(self, cluster: str) -> ClusterTag:
         nodes = self.nodes_of(cluster)

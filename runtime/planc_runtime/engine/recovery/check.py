@@ -42,7 +42,8 @@ class Recovery:
             await self._check_loads()
         # The load of an earlier simulator does not return to nodes, and its plans must still pass.
         is_required, nodes = seeks_conditions(self.config), self.restarted_nodes
-        await nodes.examine(may_ask=is_required and not self.recorder.has_failed)
+        may_ask = is_required and not self.recorder.is_decided
+        await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
         self.recorder.summary.remarks += nodes.remarks()
         return list(nodes.reasons()) if is_required else []
 

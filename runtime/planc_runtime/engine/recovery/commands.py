@@ -125,8 +125,10 @@ class CommandRecovery:
             attempts = _ATTEMPTS_IF_HUNG if is_hung else _ATTEMPTS
             bound = recovery_bound(len(topology.nodes()))
             schedule = Schedule(bound, _FIRST_PAUSE, _LONGEST_PAUSE, attempts)
-            is_in_vain = topology.all_dead(topology.nodes_of(suite.cluster))
-            await self.retries.lasting(attempt, Schedule(0.0) if is_in_vain else schedule, healed)
+            nodes = topology.nodes_of(suite.cluster)
+            await self.retries.lasting(
+                attempt, schedule, healed, lambda _: topology.all_dead(nodes)
+            )
         done = since_heal()
         passes = list(takewhile(lambda each: not suite.missed_in(each), reversed(done)))
         if len(passes) < len(done):

@@ -94,9 +94,15 @@ class InterruptedFlows:
             if await self._perishes(rest, flow, flows):
                 return self._undecided(rest, sample)
             resume = partial(self._resume, rest, flow)
-            if miss := await self.retries.lasting(resume, self.retries.default):
+            is_final = partial(self._is_known_outage, rest)
+            if miss := await self.retries.lasting(resume, self.retries.default, is_final=is_final):
                 return self._lost(rest, flow, miss, len(stopped))
         return None
+
+    def _is_known_outage(self, rest: Remainder, miss: Miss | None) -> bool:
+        """An answer without the result gets all its time, since it would prove a loss."""
+        is_given_up = rest.workload.name in self.recorder.notes.given_up
+        return is_given_up and miss is not None and not miss.is_answer
 
     async def _resume(self, rest: Remainder, flow: Operation) -> Miss | None:
         """Run the remainder of a flow on one node after another, until one has its result."""
@@ -151,6 +157,8 @@ class InterruptedFlows:
             f"{self.phases.now() - flow.invoked:.0f} s after one of them began, {miss.text}"
         )
         if not miss.is_answer:
+            if self._is_known_outage(rest, miss):
+                measured += "; the wait ended early, because the service has not recovered"
             return replace(inconclusive(wanted, measured), kind=ResultKind.FLOWS_STOPPED)
         requests = requests_of(flow, self.oplog.history.operations)
         proof = [*requests[:-1][: rest.start], requests[-1]]

@@ -17,6 +17,7 @@ from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
 from planc_runtime.engine.recovery.later_restarts import unfinished_outages
 from planc_runtime.engine.recovery.probes import Outage, Probes
+from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -29,6 +30,8 @@ from planc_vocabulary import recovery_exemptions as table
 _Finding = tuple[Suspect, Verdict]
 _KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
 """A stress run evaluates no measure, and may send an operation only after the first fault."""
+_MOST_SHARED = 0.75
+"""The part of the patience that earlier waits can use up. They have sent other requests."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,19 +45,62 @@ class LastingErrors:
         """Record a verdict for each workload that has not recovered, and is not exempt."""
         endings = [ending for each in workloads if (ending := self._ending(each))]
         suspects = {each.workload: list(self._suspects(each)) for each in endings}
-        if self.recorder.has_failed:
+        began = self.probes.retries.now()
+        for ending in list(endings):
+            if found := await self._without_waiting(ending, suspects[ending.workload]):
+                record_outage(self.recorder, *found)
+                endings.remove(ending)
+        if self.recorder.is_decided:
             # Waiting could not change the verdict.
             for ending in endings:
                 healed = ending.healing.healed_at
                 seen = (messages.errors_after(each, healed) for each in suspects[ending.workload])
                 self.recorder.summary.remarks += next(filter(None, seen), [])
             return
-        everyone = [each for own in suspects.values() for each in own]
-        outages = await self.probes.outages(everyone, self.probes.retries.default)
+        everyone = [each for ending in endings for each in suspects[ending.workload]]
+        schedule, since = self.probes.retries.default, self._awaited_since(everyone, began)
+        outages = await self.probes.outages(
+            everyone, schedule, since=since, is_final=self._is_exempt
+        )
         for ending in endings:
             own = [each for each in outages if each.suspect.workload is ending.workload]
             if found := self._verdict(ending, own) or self._before_restarts(ending):
                 record_outage(self.recorder, *found)
+
+    # --- how long to wait ---
+
+    async def _without_waiting(
+        self, ending: LoadEnding, suspects: Sequence[Suspect]
+    ) -> _Finding | None:
+        """Return an outage that the plan's own bound or the stress run has already condemned."""
+        if not suspects or self.recorder.is_decided:
+            return None
+        changed = self.exemptions.phases.last_change
+        bounds = (each for each in self.recorder.notes.recovery_bounds if each.judged_at >= changed)
+        for bound in sorted(bounds, key=lambda each: each.seconds):
+            from planc_runtime.engine.recovery.declared_bound import outages_beyond
+
+            outages = await outages_beyond(bound, ending, suspects, self.probes)
+            if found := self._verdict(ending, outages):
+                return found[0], messages.beyond_bound(found[1], bound)
+        earlier = self.exemptions.config.earlier_outages - self.recorder.notes.outages.keys()
+        known = [each for each in suspects if (each.workload.name, each.operation) in earlier]
+        if found := self._verdict(ending, await self.probes.outages(known, Schedule(0.0))):
+            return found[0], messages.as_in_stress_run(found[1])
+        return None
+
+    def _awaited_since(self, suspects: Sequence[Suspect], began: float) -> float:
+        """Count the earlier waits for the same outage, but only in a run that cannot pass."""
+        if not self.recorder.has_open_check:
+            return self.probes.retries.now()
+        waits = (self.exemptions.phases.waited_in_vain(e.workload.on.name) for e in suspects)
+        longest = _MOST_SHARED * self.probes.retries.default.seconds
+        return max(began - min(waits, default=0.0), self.probes.retries.now() - longest)
+
+    def _is_exempt(self, outage: Outage) -> bool:
+        """A node, or one that it uses, can exit while it is probed."""
+        suspect = outage.suspect
+        return all(self.exemptions.of_load(suspect.workload, each) for each in suspect.nodes)
 
     # --- what must work ---
 
@@ -228,4 +274,5 @@ def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:
 
 def record_outage(recorder: Recorder, suspect: Suspect, verdict: Verdict) -> None:
     verdict.data[UNRECOVERED] = [suspect.workload.name, suspect.operation]
+    recorder.notes.given_up.add(suspect.workload.name)
     recorder.record_implicit(messages.TEXT, verdict, Concern.LIVENESS)

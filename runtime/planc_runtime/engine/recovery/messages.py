@@ -11,6 +11,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.answers import Answer
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
+from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
@@ -54,6 +55,17 @@ def lasting_error(measured: str, broken: Sequence[Suspect]) -> Verdict:
     return replace(
         verdict, evidence=[f"if the outage is intended, write `expect {measure} < 100%`"]
     )
+
+
+def beyond_bound(verdict: Verdict, bound: RecoveryBound) -> Verdict:
+    allowed = f"{bound.line} allows {bound.seconds:g} s for a recovery"
+    return replace(verdict, measured=f"{verdict.measured}; the wait ended early, because {allowed}")
+
+
+def as_in_stress_run(verdict: Verdict) -> Verdict:
+    """A short wait is inconclusive, so the failure remains that of the stress run."""
+    cause = "the wait ended early, because the stress run has failed in the same way"
+    return replace(verdict, result=Result.INCONCLUSIVE, measured=f"{verdict.measured}; {cause}")
 
 
 def lasting_silence(measured: str) -> Verdict:

@@ -94,10 +94,14 @@ class Probes:
         suspects: Sequence[Suspect],
         schedule: Schedule,
         counts: Callable[[Outage], bool] = lambda _: True,
+        *,
+        since: float | None = None,
+        is_final: Callable[[Outage], bool] = lambda _: False,
     ) -> list[Outage]:
         """Return the last outage of each suspect that has not recovered in time.
 
-        An outage for which `counts` is false ends the probes of its suspect.
+        An outage for which `counts` is false ends the probes of its suspect. All probes end if
+        each outage `is_final`, or is that of nodes which have exited for good.
         """
         open_ = {each: self.sender.arguments(each) for each in suspects if each.nodes}
 
@@ -107,7 +111,11 @@ class Probes:
             finally:
                 await self.sender.close()
 
-        return await self.retries.lasting(attempt, schedule)
+        def are_final(outages: list[Outage]) -> bool:
+            all_dead = self.sender.topology.all_dead
+            return all(is_final(each) or all_dead(each.suspect.nodes) for each in outages)
+
+        return await self.retries.lasting(attempt, schedule, since, are_final)
 
     async def _probe(
         self, open_: dict[Suspect, Iterator[Sequence[Any]]], counts: Callable[[Outage], bool]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from math import inf
 
@@ -70,10 +70,11 @@ class RestartedNodes:
     _answers: Counter[ClusterNode] = field(default_factory=Counter)
     """The answers of each node since its first restart."""
 
-    async def examine(self, *, may_ask: bool) -> None:
+    async def examine(self, *, may_ask: bool, given_up: Collection[str]) -> None:
         """Count the answers of restarted nodes, and ask those that the load has not reached.
 
         A node may start so slowly that the load ends first, which must not fail a healthy system.
+        There is no further wait for the workloads that are `given_up`.
         """
         restarts = list(self._restarts())
         self._incarnations = self._in_path(restarts)
@@ -83,14 +84,17 @@ class RestartedNodes:
             is_up = each.until == inf and each.node.running
             if may_ask and is_up and not each.answers and each.workload is not None:
                 if each.node not in problems:
-                    problems[each.node] = await self._ask(each.workload, each.node)
+                    problems[each.node] = await self._ask(
+                        each.workload, each.node, may_wait=each.workload.name not in given_up
+                    )
                     each.problem = problems[each.node]
                 each.late = not problems[each.node]
 
-    async def _ask(self, workload: Workload, node: ClusterNode) -> str:
+    async def _ask(self, workload: Workload, node: ClusterNode, *, may_wait: bool) -> str:
         """Send some operations of a load to one node. Return what is wrong if it serves none."""
         try:
-            await self.wait_ready(node)
+            if may_wait:
+                await self.wait_ready(node)
         except CannotRun as error:
             return error.message
         sent, client = requests_by_operation(self.oplog.history, workload), workload.client
@@ -111,7 +115,7 @@ class RestartedNodes:
             Tolerance(FEWEST, FEWEST - 1),
             is_of_node=len(self.probes.sender.nodes(workload)) > 1,
         )
-        outages = await self.probes.outages([suspect], _FIRST_ANSWER)
+        outages = await self.probes.outages([suspect], _FIRST_ANSWER if may_wait else Schedule(0.0))
         return "".join(f"`{name}` ended with {each.reply.error}" for each in outages)
 
     def _restarts(self) -> Iterator[_Incarnation]:

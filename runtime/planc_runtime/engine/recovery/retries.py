@@ -42,14 +42,18 @@ class Retries:
         attempt: Callable[[], Awaitable[Problem]],
         schedule: Schedule,
         since: float | None = None,
+        is_final: Callable[[Problem], object] = lambda _: False,
     ) -> Problem:
-        """Repeat an attempt until it finds no problem or the time is up. Return its last result."""
+        """Repeat an attempt until it finds no problem or the time is up. Return its last result.
+
+        `is_final` says that no further attempt can change what a problem means for the verdict.
+        """
         patience = Patience(self.overload, self.now() if since is None else since, schedule.seconds)
         pause, numbers = schedule.first_pause, count(1)
         while True:
             began, problem = self.now(), await attempt()
             is_over = patience.is_over(began if schedule.attempts else self.now())
-            if not problem or (next(numbers) >= schedule.attempts and is_over):
+            if not problem or is_final(problem) or (next(numbers) >= schedule.attempts and is_over):
                 return problem
             await asyncio.sleep(pause)
             pause = min(2 * pause, schedule.longest_pause)

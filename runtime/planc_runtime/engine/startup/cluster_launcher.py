@@ -68,10 +68,8 @@ class ClusterLauncher:
         if before_start is not None:
             await before_start()
         with self.controls.setup(), self.waiter.reporting_slow_start(nodes):
-            await run_concurrently(
-                self.cluster_starter.start_cluster(cluster, depends[cluster.name])
-                for cluster in clusters
-            )
+            starts = (self.cluster_starter.start_cluster(e, depends[e.name]) for e in clusters)
+            await self.waiter.unless_stranded(nodes, run_concurrently(starts))
             await self.waiter.wait_settled(nodes)
         if isinstance(world, PreparesReadyNodes):
             await world.prepare_ready_nodes([node.machine for node in nodes])

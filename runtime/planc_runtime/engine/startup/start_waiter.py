@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
-from planc_runtime.engine.monitor.unexpected_exits import describe_exit
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits, describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import STABLE, UNPROBED_START
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness, log_tail
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.errors import CannotRun
+from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.images import ImageProgress
 
 NOTICE_AFTER = 15.0
@@ -32,6 +32,7 @@ class StartWaiter:
     context: EvalContext
     readiness: Readiness
     supervisor: RestartSupervisor
+    exits: UnexpectedExits
     report: ImageProgress | None = None
     _starting: set[ClusterNode] = field(default_factory=set)
     _progress: float = 0.0
@@ -59,6 +60,41 @@ class StartWaiter:
             ]:
                 return report(f"waiting for {', '.join(names)} to be ready", True)
             await asyncio.sleep(_POLL)
+
+    async def unless_stranded(self, nodes: Sequence[ClusterNode], start: Awaitable[None]) -> None:
+        """Await the first start of some nodes. Raises StepFailed if one waits for a dead node.
+
+        That exit has failed the scenario, and a set-up or a probe may wait for it for minutes.
+        """
+        if not self.topology.world.real_time:
+            return await start
+        early_end = asyncio.timeout(None)
+        watcher = asyncio.create_task(self._find_stranded(nodes, early_end), name="stranded")
+        try:
+            async with early_end:
+                await start
+        except TimeoutError:
+            if not early_end.expired():
+                raise
+            raise StepFailed(watcher.result()) from None
+        finally:
+            watcher.cancel()
+        return None
+
+    async def _find_stranded(self, nodes: Sequence[ClusterNode], end: asyncio.Timeout) -> str:
+        while True:
+            await self.context.observed()
+            failures = {e.node: e.at for e in self.exits.all if e.status and not e.cause}
+            for dead in (e for e in self.topology.dead_nodes() if e.display_name in failures):
+                users = self.topology.dependants_of(dead.cluster)
+                waiting = [e for e in nodes if e.cluster in users and not e.usable.is_set()]
+                names = ", ".join(e.display_name for e in waiting if not (e.spare or e is dead))
+                # A node may not need its dependency to start, and the run can then show more.
+                idle = self.context.now() - max(failures[dead.display_name], self._progress)
+                if names and idle > STABLE:
+                    end.reschedule(0)
+                    cause = self.topology.all_dead([dead])
+                    return f"the wait for the start of {names} ended early, because {cause}"
 
     async def wait_ready(self, node: ClusterNode) -> None:
         """Wait until a node that has just started is ready. Raises CannotRun."""

@@ -24,6 +24,7 @@ from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.result_kinds import ResultKind
 
 _MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
 """The mark in a quoted line. Trends and reports know a check by its text, with or without it."""
@@ -165,6 +166,17 @@ class Recorder:
     @property
     def has_failed(self) -> bool:
         return any(each.result is Result.FAILED for each in self.summary.expectations)
+
+    @property
+    def is_decided(self) -> bool:
+        """Whether the scenario has failed for good, in this run or in its stress run."""
+        return self.has_failed or self._config.has_failed_before
+
+    @property
+    def has_open_check(self) -> bool:
+        """Whether a check is inconclusive for a reason that no other run makes up for."""
+        results = ((each.result, each.kind) for each in self.summary.expectations)
+        return (Result.INCONCLUSIVE, ResultKind.CHECK) in results
 
     def _record(
         self,

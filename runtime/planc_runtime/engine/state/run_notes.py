@@ -23,6 +23,17 @@ class Claim(Enum):
     """Something can happen, so one run that shows it is enough."""
 
 
+@dataclass(frozen=True, slots=True)
+class RecoveryBound:
+    """A limit on `recovery` that its load was too short to decide."""
+
+    seconds: float
+    line: str
+    judged_at: float
+    workload: str | None
+    operation: str | None
+
+
 @dataclass(slots=True)
 class RunNotes:
     ending: Ending = Ending.UNDECIDED
@@ -40,5 +51,8 @@ class RunNotes:
     """The remark for each workload and operation that the plan expects to end in an outage, or
     that fails without a fault. The operation None stands for all.
     """
+    given_up: set[str] = field(default_factory=set)
+    """The workloads whose outage has a verdict. No later check waits for it to end."""
+    recovery_bounds: list[RecoveryBound] = field(default_factory=list)
     began_with_data: bool = False
     is_running_system: bool = False

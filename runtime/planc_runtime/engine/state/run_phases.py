@@ -12,7 +12,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.operation_kinds import is_stream_event
-from planc_runtime.history.windows import Timeline
+from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.plan.entities import Workload
 from planc_runtime.workloads import LoadStats
 
@@ -45,6 +45,23 @@ class RunPhases:
     """The start of the load that is running now."""
     since: float = -math.inf
     """The start of the measured part of the run: that of the current `find largest` trial."""
+    vain_waits: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
+    """For each cluster, the spans in which planc has asked it without getting any service."""
+
+    @property
+    def last_change(self) -> float:
+        """The last time at which a load ran, or a fault began or ended."""
+        faults = (each.start if each.end is None else each.end for each in self._faults.windows())
+        loaded = self.ready_at if self.load_since is None else self.now()
+        return max([loaded, *faults, *(each.end for each in self.blocks)])
+
+    def add_vain_wait(self, cluster: str, since: float) -> None:
+        self.vain_waits.setdefault(cluster, []).append((since, self.now()))
+
+    def waited_in_vain(self, cluster: str) -> float:
+        """Return the seconds for which a cluster has been awaited since the last change."""
+        spans = Intervals.union(self.vain_waits.get(cluster, ()))
+        return spans.within(self.last_change, self.now()).duration
 
     @property
     def measured_blocks(self) -> Sequence[BlockRecord]:

@@ -78,11 +78,12 @@ class BlockTasks:
         self.group: asyncio.TaskGroup | None = None
         self.injector: FaultInjector = self._injectors(self.spawn, until)
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         assert self.group is not None
         task = self.group.create_task(work)
         self._tasks[task] = None
         task.add_done_callback(lambda done: self._tasks.pop(done, None))
+        return task
 
     async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
         await self.injector.wait_before(actions, begin)
@@ -99,8 +100,7 @@ class BlockTasks:
 
     def watch(self, monitor: Coroutine[Any, Any, None]) -> None:
         """Spawn a task that ends only with the block."""
-        self.spawn(monitor)
-        self._monitors.add(next(reversed(self._tasks)))
+        self._monitors.add(self.spawn(monitor))
 
     async def finish(self) -> None:
         """Wait for the statements, and for the durations of their faults."""
@@ -279,7 +279,8 @@ class BlockRunner:
                     running.watch(monitor.watch())
                 for begin, actions in filterfalse(is_early, block.planned):
                     entries = [running.injector.plan(action) for action in actions]
-                    running.spawn(running.at(begin, actions, entries))
+                    work = running.at(begin, actions, entries)
+                    running.injector.branch(running.spawn, work, *actions)
                 loads = loads or drive(None)
                 if until is None:
                     ending = [e for w, e in zip(workloads, loads, strict=True) if w not in endless]
@@ -340,11 +341,10 @@ class BlockRunner:
     ) -> PlancError | None:
         """Wait until a condition holds and stop the load. Return the error if it never holds."""
         since = self._context.now()
-        after, last_sample = await self._conditions.becomes_true(condition, seconds, since)
-        if after is None:
-            return self._conditions.load_expired(last_sample, seconds, since)
-        reached.set_result(self._context.now())
-        return None
+        after, last, dead = await self._conditions.unless_in_vain(condition, seconds, since)
+        if after is not None or dead:
+            reached.set_result(self._context.now())
+        return self._conditions.load_expired(last, seconds, since, dead) if after is None else None
 
     async def _wait_for_end(
         self,

@@ -16,10 +16,10 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.nodes.template_rendering import number, render_template
-from planc_runtime.engine.nodes.topology import IS_CONCURRENT
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -31,17 +31,18 @@ from planc_runtime.engine.verdicts.expectation_kinds import (
     has_measure,
     is_invariant,
     limits_errors,
+    recovery_limit,
 )
 from planc_runtime.engine.verdicts.load_errors import has_only_race_errors
 from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.verdict import Concern, Result, Verdict
-from planc_runtime.history.windows import Window
+from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.expectations import LevelsOff
-from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe
+from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
@@ -88,13 +89,6 @@ class StepRunner:
 
     async def take(self, step: Step) -> None:
         """Execute a step that appears in a block or a fault declaration."""
-        token = IS_CONCURRENT.set(True)
-        try:
-            await self._take(step)
-        finally:
-            IS_CONCURRENT.reset(token)
-
-    async def _take(self, step: Step) -> None:
         options = dict(step.options)
         match step.kind:
             case "call" | "http" | "exec":
@@ -238,6 +232,8 @@ class StepRunner:
             self._recorder.record_expectation(
                 location, statement_text, verdict, concern_of(expectation)
             )
+        if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:
+            self._note_recovery_bound(location, expectation, window)
         is_quiet = not (self._faults.all or self._phases.blocks or self._phases.load_since)
         if verdict.result is Result.PASSED and is_quiet:
             # Later, the order of a node's exceptions no longer tells whose they are.
@@ -251,6 +247,24 @@ class StepRunner:
         ]
         if not compares_data(expectation, calls):
             self.thresholds.append(self._recorder.summary.expectations[-1])
+
+    def _note_recovery_bound(
+        self, location: SourceLocation | None, expectation: Any, window: Window | None
+    ) -> None:
+        """Leave an open limit to the check of lasting errors, if exceeding it fails the run."""
+        is_binding = self._phases.since == -math.inf and not self._recorder.known_bug_at(location)
+        if not (is_binding and (found := recovery_limit(expectation))):
+            return
+        (measure, limit), scope = found, self._context.scope()
+        if (measure.window or window or Window()).kind is not WindowKind.BETWEEN:
+            bound = RecoveryBound(
+                number(limit, scope),
+                self._recorder.summary.expectations[-1].line,
+                self._context.now(),
+                None if measure.on is None else measure.on.name,
+                None if measure.of is None else str(value_of(measure.of, scope)),
+            )
+            self._recorder.notes.recovery_bounds.append(bound)
 
     async def _checked(self, location: SourceLocation | None, check: Awaitable[Verdict]) -> Verdict:
         """A failed `assert` in a check's Python ends the scenario, unless it is a known bug."""

@@ -62,6 +62,8 @@ class AppearancePolls:
     error: str = ""
     """The reason why no snapshot is final, if none is."""
     _latest: dict[str, list[Any]] = field(default_factory=dict)
+    _unseen: set[int] = field(default_factory=set)
+    """The `id` of each ended operation that has no lookup, because that needs its result."""
 
     async def run(self) -> None:
         """Add snapshots until one poll at the deadline succeeds, or the check can end early."""
@@ -98,7 +100,14 @@ class AppearancePolls:
         """Return whether nothing is under way that could fail a check whose rows have appeared."""
         if not (self.lookups.pace.is_on and self.wanted.only_awaits) or self.is_disturbed():
             return False
-        return self.is_hurried or not may_be_refuted(self.requests(), self.rule)
+        return self.is_hurried or not may_be_refuted(self._visible_requests(), self.rule)
+
+    def _visible_requests(self) -> list[Request]:
+        """Omit the operations that no lookup can show, unless some lookup returns other rows."""
+        requests = self.requests()
+        visible = [each for each in requests if id(each.operation) not in self._unseen]
+        has_others = any(len(ids) > len(visible) for ids in self._latest.values())
+        return requests if has_others else visible
 
     async def _is_complete(self, reads: Sequence[Read]) -> bool:
         """Return whether everything has appeared, also in further reads of a balancer."""
@@ -152,6 +161,8 @@ class AppearancePolls:
                     reason = f"its arguments are not known: {missing.message}"
                     lookups.has_failed = False
                     return [Read(query, {"": Unreadable(reason)}, self.context.now())]
+                if each.operation.completed is not None:
+                    self._unseen.add(id(each.operation))
             else:
                 steps[key := canonical(used)] = step
                 open_keys.update([key] if id(each.operation) in open_operations else ())

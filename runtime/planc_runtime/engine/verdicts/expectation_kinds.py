@@ -93,6 +93,18 @@ def limits_errors(expectation: Any) -> bool:
     return bool(names) and names <= ERROR_MEASURES
 
 
+def recovery_limit(expectation: Any) -> tuple[Measure, Any] | None:
+    """Return the measure and the limit of an expectation such as `recovery < 10s`."""
+    if not isinstance(expectation, Binary):
+        return None
+    left, symbol, right = expectation.left, expectation.symbol, expectation.right
+    if not isinstance(left, Measure):
+        left, symbol, right = right, MIRRORED.get(symbol, symbol), left
+    if isinstance(left, Measure) and left.name == "recovery" and symbol in ("<", "<="):
+        return None if has_measure(right) else (left, right)
+    return None
+
+
 def has_measure(thing: Any) -> bool:
     return isinstance(thing, Measure | Near | NotSlower) or (
         isinstance(thing, Expr) and any(map(has_measure, thing.parts()))

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from planc_runtime.engine.state.run_notes import Claim, RunNotes
+from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.run_notes import UNRECOVERED, Claim, RunNotes
 from planc_runtime.engine.verdicts.reach import OVERLAPS
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import (
@@ -52,6 +54,20 @@ class FinishedRun:
         # A measure may expect that every request is refused.
         harmless = _OF_TIMING | ({ResultKind.WORKLOAD_REJECTED} if self.notes.is_partial else set())
         return verdict_of(results, self.summary.reasons, Ending.COMPLETED, tolerated=harmless)
+
+    def with_failures(self, config: ScenarioConfig) -> ScenarioConfig:
+        """Tell the declared run of the failures of this stress run, so that it waits less."""
+        if traits_of(config.options.backend).simulated:
+            return config  # It waits for free.
+        failures = [
+            each
+            for each in self.summary.expectations
+            if each.result is Result.FAILED and each.kind is not ResultKind.RACE_ERRORS
+            if self.binds(each, overloaded=self.notes.turned_away > 0)
+        ]
+        outages = [(*each.data[UNRECOVERED],) for each in failures if UNRECOVERED in each.data]
+        has_failed = len(outages) < len(failures)
+        return replace(config, has_failed_before=has_failed, earlier_outages=frozenset(outages))
 
     def binds(self, found: ExpectationSummary, *, overloaded: bool) -> bool:
         """`overloaded` says that the clumps made the service turn requests away."""

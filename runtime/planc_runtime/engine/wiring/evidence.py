@@ -53,7 +53,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         load_policy,
     )
     final_reads = FinalReads(
-        config, run.world, oplog, phases, clients, requests.absent_keys, reserved_keys
+        config, run.world, run.recorder, oplog, phases, clients, requests.absent_keys, reserved_keys
     )
     return Evidence(
         load_policy,

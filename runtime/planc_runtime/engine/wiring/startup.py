@@ -40,7 +40,12 @@ def build_startup(run: RunState, monitoring: Monitoring, requests: Requests) -> 
         config, run.world, context, requests.certificates, run.time_limit, topology.clusters
     )
     waiter = StartWaiter(
-        topology, context, monitoring.readiness, monitoring.supervisor, progress_reporter(config)
+        topology,
+        context,
+        monitoring.readiness,
+        monitoring.supervisor,
+        monitoring.exits,
+        progress_reporter(config),
     )
     versions = VersionBuilder(config, run.world, context, monitoring.user_code, launch_builder)
     on_injected = requests.controls.fault_injected

@@ -1,0 +1,135 @@
+"""On real servers, no wait outlasts a node that has exited, unless something may start it."""
+
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.engine.evidence import final_reads
+from planc_runtime.engine.startup import start_waiter
+from support.running import ran
+
+pytestmark = [pytest.mark.system, pytest.mark.realtime, pytest.mark.only_on("Linux")]
+
+SERVER = """
+import os, sys
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+class Handler(BaseHTTPRequestHandler):
+    status = 200
+
+    def do_GET(self):
+        Handler.status = 500 if self.path == "/break" else self.status
+        self.wfile.write(b"HTTP/1.0 %d X\\r\\nContent-Length: 1\\r\\n\\r\\n1" % self.status)
+        if self.path == "/exit":
+            os._exit(3)
+    do_PUT = do_GET
+
+HTTPServer((sys.argv[1], 8000), Handler).serve_forever()
+"""
+SERVICE = """plan "Exits"
+service server {
+  command "python3 server.py {node.ip}"
+  file    "server.py" from "server.py"
+  ports   http 8000
+}
+"""
+PLAN = (
+    SERVICE
+    + """cluster web { nodes 1 of server as app }
+client site over http on port http {
+  read(k)     GET "/{k}" returns json
+  write(k, v) PUT "/{k}/{v}"
+  send(path)  GET "/{path}"
+}
+workload traffic on web {
+  client site
+  rate 10/s
+  mix read 50%, write 50%
+}
+fault exits {
+  call site.send("exit")
+  wait until not app.running within 1min
+}
+fault recovers { eventually within 1h ready(web) }
+"""
+)
+EARLY = "ended early, because app has exited, and nothing restarts it"
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("plans").mkdir()
+    Path("planc.yaml").write_text("plans: plans\n")
+    Path("plans/server.py").write_text(SERVER)
+
+    def run(body, plan=PLAN):
+        scenario = f'scenario "s" {{\n stress off\n timeout 2min\n {body}\n}}'
+        return ran(tmp_path, plan + scenario, "local")[0]
+
+    return run
+
+
+def test_a_wait_ends_unless_a_statement_beside_it_may_start_the_node(run):
+    in_vain = [
+        "recovers()",
+        "together {\n recovers()\n wait 10ms\n }",
+        "run traffic {\n for each_time in [1] {\n together {\n recovers()\n recovers()\n }\n }\n }",
+        "run traffic {\n at 0s {\n recovers()\n start app\n recovers()\n exits()\n }\n }",
+    ]
+    late = "wait 600ms\n start app"
+    revived = [
+        "run traffic {\n recovers()\n at 600ms start app\n }",
+        "together {\n recovers()\n late_start()\n }",
+        f"run traffic {{\n recovers()\n for each_time in [1] {{\n {late}\n }}\n }}",
+    ]
+    body = ["mortal", "exits()", *in_vain, *(f"{each}\n exits()" for each in revived)]
+    until = "run traffic until ready(web) within 100s"
+
+    summary = run("\n".join([*body, until]), f"{PLAN}fault late_start {{\n {late}\n }}\n")
+
+    results = [(each.result, EARLY in each.measured) for each in summary.expectations]
+    assert results == [*[("failed", True)] * 5, *[("passed", False)] * 4, ("failed", True)]
+    assert summary.workloads[-1].operations < 900  # Its whole bound would have 1,000.
+
+
+@pytest.mark.parametrize(
+    "wait", ['setup "sleep 3600"', 'ready log "never" within 1h'], ids=["set-up", "probe"]
+)
+def test_a_start_does_not_wait_for_a_dependency_that_has_exited(run, monkeypatch, wait):
+    monkeypatch.setattr(start_waiter, "STABLE", 0.2)
+    plan = f"""plan "Exits"
+service database {{ command "sh -c 'sleep 0.2; exit 3'" }}
+service idle {{ command "sleep 3600" }}
+service server {{
+  command "sleep 3600"
+  {wait}
+}}
+cluster db {{ nodes 1 of database as app }}
+cluster middle {{
+  nodes 1 of idle
+  depends on db
+}}
+cluster web {{
+  nodes 1 of server as front
+  depends on middle
+}}
+"""
+    summary = run("expect web.front.running", plan)
+
+    assert summary.verdict == "failed"
+    assert "the wait for the start of web.front ended early, because db.app" in summary.because
+    assert [each.status for each in summary.exits] == [3]
+
+
+def test_a_failed_scenario_waits_only_once_for_its_final_reads(run, monkeypatch):
+    monkeypatch.setattr(final_reads._Reader.probe, "__defaults__", (1.5,))
+    durable = "expect no acknowledged write is lost"
+    broken = 'run traffic for 300ms\n expect call site.send("break")'
+
+    summary = run(f"{broken}\n {durable}\n {durable}")
+
+    _, first, second = summary.expectations
+    assert (first.result, second.result) == ("inconclusive", "inconclusive")
+    assert "did not serve again within 1.5 s" in first.measured
+    assert "ended early, because the scenario has failed" in second.measured
