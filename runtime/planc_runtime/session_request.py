@@ -77,6 +77,8 @@ class SessionRequest:
     """All modules of the session, each with its tests, or with none if only pytest knows them."""
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
+    side_by_side: bool = False
+    """Allows real scenarios to run at once while the host has idle time."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

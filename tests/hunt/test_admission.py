@@ -10,9 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from planc.hunt import admission as module
-from planc.hunt.admission import Admission, Priority, Slot
-from planc.hunt.host_load import HostLoad, Reading
+from planc.hunt.admission import Admission
 from planc.hunt.trial import PlanFile
 from planc.hunt.trial_executor import _line_of
 from planc.hunt.trial_result import NOT_STARTED, TrialResult, TrialViolation
@@ -20,6 +18,9 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
+from planc_vocabulary import host_admission as module
+from planc_vocabulary.host_admission import Priority, Slot
+from planc_vocabulary.host_load import HostLoad, Reading
 
 GIB = 1 << 30
 

@@ -187,7 +187,13 @@ def _add_execution(parser: Parser) -> None:
         help="run these tag expressions in order, and stop after a phase that fails",
     )
     option("-x", action="store_true", help="stop at the first failure")
-    option("-n", type=_processes, metavar="N", help="run in N processes, or `auto` (default: 1)")
+    option(
+        "-n",
+        type=_processes,
+        metavar="N",
+        help="run in N processes, or `auto` (default: 1, but on local and docker as many as the "
+        "host has idle time for)",
+    )
     parser.allow_host()
     engine_options.add_option(parser)
     parser.dask()
@@ -278,8 +284,8 @@ def reject_conflicts(options: argparse.Namespace) -> None:
             )
     if options.n:
         _require_xdist()
-        if options.pdb:
-            raise UsageError("several processes cannot share a debugger", "leave out `-n`")
+    if options.pdb and has_workers(options):
+        raise UsageError("several processes cannot share a debugger", "leave out `-n`")
     if options.watch and options.check_determinism:
         raise UsageError(
             "`--watch` runs each scenario only once", "leave out `--check-determinism`"
@@ -294,10 +300,16 @@ def ignored_options(options: argparse.Namespace) -> Iterator[str]:
                 yield f"`--{name}` has no effect with `--{mode}`".replace("_", "-")
 
 
+def has_workers(options: argparse.Namespace) -> bool:
+    """Return whether pytest-xdist runs the scenarios. One at a time, they need no worker."""
+    return options.n not in (None, "0", "1")
+
+
 def pytest_options(options: argparse.Namespace) -> list[str]:
     pytest_args = [
-        part for name in "kmn" if (value := getattr(options, name)) for part in (f"-{name}", value)
+        part for name in "km" if (value := getattr(options, name)) for part in (f"-{name}", value)
     ]
+    pytest_args += ["-n", options.n if has_workers(options) else "0"] if options.n else []
     pytest_args += ["-x"] if options.x else []
     return [*pytest_args, "--pdb"] if options.pdb else pytest_args
 

@@ -17,12 +17,11 @@ from typing import Protocol
 
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
-from planc.hunt.admission import Admission, Priority
-from planc.hunt.host_load import HostLoad
+from planc.hunt.admission import Admission
 from planc.hunt.opening_rounds import is_in_rounds
 from planc.hunt.plan_printer import print_plan
 from planc.hunt.run_watchdog import WAITING, Cancel, RunWatchdog, never
-from planc.hunt.temporary_folders import hunt_tmpdir, run_tmpdir
+from planc.hunt.temporary_folders import hunt_tmpdir
 from planc.hunt.trial import InvalidTrialError, PlanFile, Trial
 from planc.hunt.trial_result import (
     NOT_STARTED,
@@ -43,7 +42,10 @@ from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.session_request import ANY_CHECK
+from planc_vocabulary.host_admission import Priority
+from planc_vocabulary.host_load import HostLoad
 from planc_vocabulary.system_calls.paths import relative_path
+from planc_vocabulary.temporary_folders import run_tmpdir
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""

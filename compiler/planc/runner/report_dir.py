@@ -4,19 +4,15 @@ and scratch files.
 
 from __future__ import annotations
 
-import shutil
-import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
 from planc.errors import UsageError
 from planc_runtime.errors import PlancError
 from planc_runtime.session_request import SessionRequest
-from planc_vocabulary.output_folders import SCRATCH_MARKER
 from planc_vocabulary.report_dir_lock import ReportDir
-from planc_vocabulary.system_calls import locks
 from planc_vocabulary.system_calls.paths import relative_path
 
 LOG = "pytest.log"
@@ -70,21 +66,20 @@ def request_file(request: SessionRequest) -> Iterator[Path]:
             path.unlink()
 
 
+def scratch_dir(reports: Path, prefix: str) -> AbstractContextManager[Path]:
+    """Provide a temporary folder, after removing those that killed processes have left."""
+    from planc_vocabulary.temporary_folders import scratch_folder
+
+    return writable(scratch_folder(reports, prefix), reports)
+
+
 @contextmanager
-def scratch_dir(reports: Path, prefix: str) -> Iterator[Path]:
-    """Yield a temporary folder, after removing those that killed processes have left."""
-    with _writing(reports):
-        reports.mkdir(parents=True, exist_ok=True)
-        for marker in reports.glob(f"{prefix}*/{SCRATCH_MARKER}"):
-            with suppress(OSError):
-                with marker.open("rb") as stale:
-                    locks.lock(stale.fileno(), wait=False)
-                shutil.rmtree(marker.parent)
-        scratch = tempfile.TemporaryDirectory(
-            prefix=prefix, dir=reports, ignore_cleanup_errors=True
-        )
-    with scratch as folder, locks.locked_new_file(Path(folder, SCRATCH_MARKER)):
-        yield Path(folder)
+def writable(folder: AbstractContextManager[Path], parent: Path) -> Iterator[Path]:
+    """Yield a temporary folder. Raises UsageError if it cannot be created."""
+    with ExitStack() as stack:
+        with _writing(parent):
+            path = stack.enter_context(folder)
+        yield path
 
 
 def display_path(path: Path) -> str:

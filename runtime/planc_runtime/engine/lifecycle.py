@@ -90,7 +90,8 @@ class Lifecycle:
         PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
             await self._set_up(parameters)
-            await self._drive(parameters)
+            with self.overload.reporting_starvation(self.config.options.on_starved):
+                await self._drive(parameters)
             completed = True
         except BaseException as error:
             record_error(self.recorder.summary, self.recorder.notes, error, self.config.declaration)

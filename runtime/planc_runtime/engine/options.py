@@ -24,6 +24,8 @@ class Options:
     new_baseline: bool = False
     """True to discard the stored baseline runs."""
     progress: Progress | None = None
+    on_starved: Callable[[str], None] | None = None
+    """Receives a clause for each run whose nodes or clients lacked CPU time."""
     debug: bool = False
     """True to start a debugger when an expectation fails."""
     verdict_only: bool = False

@@ -170,6 +170,10 @@ def pytest_configure(config: pytest.Config) -> None:
         from planc_runtime.pytest_plugin.keyword_shortcut import KeywordShortcut
 
         config.pluginmanager.register(KeywordShortcut(config, index, session.add_deselected))
+    if request_of(config).side_by_side:
+        from planc_runtime.pytest_plugin.side_by_side import SideBySide
+
+        config.pluginmanager.register(SideBySide(session))
     turn_off_junit(config)
     if is_started_by_planc(config):
         config.pluginmanager.register(FolderListings())

@@ -8,7 +8,7 @@ import inspect
 import os
 import shlex
 import traceback
-from collections.abc import Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, chdir, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -41,6 +41,8 @@ if TYPE_CHECKING:
 
 _SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
 _FOLDER = pytest.StashKey[str]()
+RESULT_AHEAD: pytest.StashKey[Callable[[], ScenarioSummary]] = pytest.StashKey()
+"""Returns or raises the result of a scenario that has run ahead of its test."""
 _FIXTURES = pytest.StashKey[dict[object, str]]()
 """The names of the fixtures that have begun, by their code objects."""
 
@@ -65,35 +67,44 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
 
         # The same error recurs in the setup or in the run, where it is reported.
         with suppress(Exception):
-            declaration = _imported_declaration(item)
+            declaration = imported_declaration(item)
             if declaration.xfail and _FOLDER not in item.stash:
                 mark = pytest.mark.xfail(reason=declaration.xfail, strict=True)
                 item.add_marker(mark, append=False)
-            _write_initial_summary(item, declaration)
+            if RESULT_AHEAD in item.stash:
+                item.stash[_FOLDER] = str(folder_of(item))
+            else:
+                write_initial_summary(item, declaration)
     return (yield)
 
 
-def _imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
+def imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
     """Return the whole declaration. Until its setup, a test may have only that of an index."""
     parent: Any = item.parent
     declaration: ScenarioDeclaration = getattr(getattr(parent.obj, item.originalname), DECLARATION)
     return declaration
 
 
-def _write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
-    from planc_runtime.engine.scenario_folder import copy_plan, reset_folder, scenario_folder
+def folder_of(item: pytest.Function) -> Path:
+    from planc_runtime.engine.scenario_folder import scenario_folder
+
+    declaration = imported_declaration(item)
+    return scenario_folder(declaration.plan.key, _test(item), options_of(item, declaration))
+
+
+def write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
+    from planc_runtime.engine.scenario_folder import copy_plan, reset_folder
     from planc_runtime.engine.summary.initial_summary import initial_summary
 
-    options, test = _options(item, declaration), _test(item)
-    folder = scenario_folder(declaration.plan.key, test, options)
+    options, test, folder = options_of(item, declaration), _test(item), folder_of(item)
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
     initial_summary(declaration, _parameters(item, declaration), options, test).write(folder)
     copy_plan(declaration.plan, folder)
-    _redactor().folder(folder)
+    secret_redactor().folder(folder)
 
 
-def _redactor() -> Redactor:
+def secret_redactor() -> Redactor:
     from planc_runtime.plan.environment_variables import secret_values
     from planc_runtime.results.redaction import Redactor
 
@@ -114,7 +125,13 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
             pytest.xfail(mark.reason)
         if declaration.known_bugs:
             pytest.xfail("; ".join(declaration.known_bugs))
-    summary = _run(pyfuncitem, declaration.with_fixtures(pyfuncitem.funcargs))
+    if result := pyfuncitem.stash.get(RESULT_AHEAD, None):
+        # A plug-in that repeats the test must get a new run.
+        del pyfuncitem.stash[RESULT_AHEAD]
+        summary = pyfuncitem.stash[_SUMMARY] = result()
+    else:
+        declaration = declaration.with_fixtures(pyfuncitem.funcargs)
+        summary = run_item(pyfuncitem, declaration, options_of(pyfuncitem, declaration))
     if summary.verdict is ScenarioVerdict.SKIPPED:
         pytest.skip(summary.because)
     if summary.verdict is ScenarioVerdict.XFAILED:
@@ -124,12 +141,14 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     return True
 
 
-def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSummary:
+def run_item(
+    item: pytest.Function, declaration: ScenarioDeclaration, options: Options
+) -> ScenarioSummary:
     from planc_runtime.engine.run import run_scenario
     from planc_runtime.errors import PlancError
 
     resume_collections()
-    options, plan = _options(item, declaration), plan_of(item)
+    plan = plan_of(item)
     assert plan is not None
     parameters = _parameters(item, declaration)
     try:
@@ -177,7 +196,7 @@ def _naming_patches(
             raise
         while isinstance(error, BaseExceptionGroup):
             error = error.exceptions[0]
-        because = _redactor().data(f"{type(error).__name__}: {error}\n{note}")
+        because = secret_redactor().data(f"{type(error).__name__}: {error}\n{note}")
         if stored := ScenarioSummary.find(folder):
             set_verdict(stored, Ending.ERROR, because)
             stored.write(folder)
@@ -194,7 +213,7 @@ def _naming_patches(
             summary.write(folder)
 
 
-def _options(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:
+def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:
     from planc_runtime.engine.options import Options
     from planc_runtime.plan.entities import uses_compose
 
@@ -272,7 +291,7 @@ def pytest_runtest_makereport(
     vars(report)[NOTE] = ReportNote(
         folder=item.stash.get(_FOLDER, ""),
         is_verdict=failure is not None,
-        exception="" if failure else _redactor().data(_message_of(item, call)),
+        exception="" if failure else secret_redactor().data(_message_of(item, call)),
         known_bug="" if reason is None else str(reason) or "it has the tag or mark `xfail`",
         shown_bugs=_shown_bugs(report, summary, is_strict=is_strict),
         unexcused=unexcused,
@@ -293,7 +312,7 @@ def pytest_runtest_makereport(
 
 def _redact(report: pytest.TestReport) -> None:
     """pytest's own output is uploaded with the reports, and a fixture may print a secret."""
-    if redactor := _redactor():
+    if redactor := secret_redactor():
         report.sections = [(name, redactor.data(text)) for name, text in report.sections]
         if report.failed and (text := redactor.data(report.longreprtext)) != report.longreprtext:
             report.longrepr = text
@@ -326,7 +345,7 @@ def _missed_checks(
     from planc_runtime.results.known_bugs import missed_checks
 
     assert isinstance(item, pytest.Function)
-    features = _imported_declaration(item).facts.features
+    features = imported_declaration(item).facts.features
     cause = missed_checks(failure, has_expectations=Feature.EXPECTATION in features)
     return cause and f"`xfail` does not excuse a run that did not reach its checks: {cause}"
 

@@ -72,6 +72,8 @@ class Session:
         self.run_id: str = self._request.run_id or own_id
         """The same in all workers of one session."""
         self._progress_file: IO[str] | None = None
+        self.relay: Callable[[str], None] | None = None
+        """Takes the progress lines in a fork, because those of two writers could mix."""
         self._recorder: ResultRecorder | None = None
         """It exists in the controller, once the run has begun."""
         self._locked: dict[Path, ReportDir] = {}
@@ -317,6 +319,14 @@ class Session:
                 progress_messages.ScenarioStarted(nodeid, row["plan"], row["title"], row["line"])
             )
 
+    def expect_restart(self, item: pytest.Item) -> None:
+        """Announce that a scenario waits, and later that it starts again."""
+        self._unstarted[item.nodeid] = self._collected[item.stash[_KEY]]
+        self._emit(progress_messages.ScenarioAdvanced(item.nodeid, "waiting", "to run alone"))
+
+    def notify(self, text: str) -> None:
+        self._emit(progress_messages.ImageAdvanced("", text, milestone=True))
+
     def listener(self, node_id: str) -> Callable[[dict[str, Any]], None] | None:
         """Return the callback for a scenario's events, or None if no progress is written."""
         if self._request.progress is None:
@@ -436,7 +446,7 @@ class Session:
             pytest.exit(f"{error.message}\n{error.help}".strip(), returncode=2)
 
     def _emit(self, message: progress_messages.ProgressLine) -> None:
-        self._write_line(progress_messages.encode(message))
+        self.write_line(progress_messages.encode(message))
 
     def _emit_from_worker(self, message: progress_messages.ProgressLine) -> None:
         """Write to the controller's file, because pytest-xdist forwards only the ends of tests."""
@@ -450,10 +460,13 @@ class Session:
             ):
                 file.write(progress_messages.encode(message) + "\n")
 
-    def _write_line(self, line: str) -> None:
+    def write_line(self, line: str) -> None:
         """Write and flush a progress line. A reader that has gone away must not end the run."""
         target = self._request.progress
         if target is None or self._is_worker:
+            return
+        if self.relay is not None:
+            self.relay(line)
             return
         if target == "-":
             reporter = self._config.pluginmanager.get_plugin("terminalreporter")

@@ -23,6 +23,7 @@ from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
 from planc.cli.run_options import (
+    has_workers,
     ignored_options,
     pytest_options,
     real_time_concurrency,
@@ -227,8 +228,18 @@ class _Run:
             stretch=options.stretch,
             new_baseline=options.new_baseline,
             coverage=options.coverage,
+            side_by_side=self._may_run_side_by_side(),
             pytest_args=[*pytest_options(options), *self.extra],
         )
+
+    def _may_run_side_by_side(self) -> bool:
+        options = self.options
+        backends = set(_backends(options, self.selection)) - {"sim"}
+        if not backends or options.n or options.dask or options.hold:
+            return False
+        from planc_vocabulary.host_admission import SEPARATE_CLUSTERS
+
+        return backends <= set(SEPARATE_CLUSTERS)
 
     @contextlib.contextmanager
     def reporting_no_start(self) -> Iterator[None]:
@@ -472,7 +483,9 @@ def _watch(
 
     # The workers of pytest-xdist are new processes, so a fork server would not speed them up.
     executor = (
-        SubprocessExecutor() if options.n else ForkServerExecutor(project.root, _terminal(options))
+        SubprocessExecutor()
+        if has_workers(options)
+        else ForkServerExecutor(project.root, _terminal(options))
     )
     with executor:
         Watch(project, paths, options.output_format).run(run_edited)
@@ -482,9 +495,13 @@ def _place(
     options: argparse.Namespace, project: Project, selection: Selection
 ) -> engine_options.Place:
     """One session runs all scenarios, so it moves to the engine if any of them needs that."""
-    others = [] if options.backend_chosen else default_backends(selection.compiled, options.on)
-    backends = list(dict.fromkeys([options.on, *others]))
+    backends = _backends(options, selection)
     return engine_options.place_of(options, backends, project.sources(selection.compiled))
+
+
+def _backends(options: argparse.Namespace, selection: Selection) -> list[str]:
+    others = [] if options.backend_chosen else default_backends(selection.compiled, options.on)
+    return list(dict.fromkeys([options.on, *others]))
 
 
 def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:
@@ -522,7 +539,7 @@ def _conditions(options: argparse.Namespace) -> RunConditions:
 
 
 def _terminal(options: argparse.Namespace) -> Terminal | None:
-    return None if options.n else Terminal.find()
+    return None if has_workers(options) else Terminal.find()
 
 
 def _report_errors(result: Result, project: Project, reports: Path) -> None:

@@ -18,7 +18,7 @@ frequent.
 """
 _STARVED_SHARE = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
-_SLOWED_SHARE = 0.25
+SLOWED_SHARE = 0.25
 """The share of a whole load or deadline in which nodes must have waited for it to count as
 slowed.
 """
@@ -64,7 +64,7 @@ class CpuWaits:
 
     def slowed(self, start: float, end: float) -> bool:
         """Return whether the nodes waited for a large part of an interval."""
-        return self.around(start, end) > _SLOWED_SHARE * max(end - start, PERIOD)
+        return self.around(start, end) > SLOWED_SHARE * max(end - start, PERIOD)
 
     def around(self, start: float, end: float) -> float:
         """Return an upper bound on the nodes' wait in an interval."""

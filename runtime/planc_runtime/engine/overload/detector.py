@@ -11,10 +11,11 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from planc_runtime.engine.overload.cpu_waits import CpuWaits
+from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, CpuWaits
 from planc_runtime.history.windows import Intervals
 from planc_runtime.interfaces.backend import MeasuresCpuWait
 
@@ -26,6 +27,8 @@ LATE = 0.005
 """The timer delay in seconds that occurs even on an idle host."""
 OVERLOAD_SHARE = 0.5
 """The overloaded fraction of an interval above which a missed deadline is attributed to planc."""
+_SHORTEST_RUN = 1.0
+"""A run counts as at least this long, because a few time slices are no starvation."""
 _SCHEDSTAT = Path("/proc/thread-self/schedstat")
 
 
@@ -59,6 +62,28 @@ class OverloadMonitor:
         if self.nodes.slowed(since, now):
             return self.nodes.report(since, now)
         return ""
+
+    @contextmanager
+    def reporting_starvation(self, report: Callable[[str], None] | None) -> Iterator[None]:
+        """Report if the nodes or this thread waited for a CPU in a large part of the block.
+
+        A loop that is only busy with its own load does not count, because it would be so alone.
+        """
+        if report is None:
+            yield
+            return
+        since, waited = self._clock(), _run_queue_wait()
+        try:
+            yield
+        finally:
+            now = self._clock()
+            waits = {
+                "its nodes": self.nodes.around(since, now),
+                "its clients": _run_queue_wait() - waited,
+            }
+            who = max(waits, key=waits.__getitem__)
+            if (share := waits[who] / max(now - since, _SHORTEST_RUN)) > SLOWED_SHARE:
+                report(f"{who} waited for a CPU in {share:.0%} of the time")
 
     @property
     def subject(self) -> str:

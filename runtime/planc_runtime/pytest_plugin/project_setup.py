@@ -1,0 +1,44 @@
+"""Detection of the fixtures and hooks around a scenario, which keep it from running ahead."""
+
+from __future__ import annotations
+
+from types import ModuleType
+
+import pytest
+
+from planc_runtime.pytest_plugin.collection import GeneratedModule
+
+_KNOWN_PACKAGES = {
+    "_hypothesis_pytestplugin", "_pytest", "anyio", "planc", "planc_runtime", "pytest_asyncio",
+    "pytest_cov", "pytest_lsp", "pytest_rerunfailures", "pytest_timeout", "xdist",
+}  # fmt: skip
+"""Their hooks and automatic fixtures prepare nothing for a scenario."""
+_HOOKS = (
+    "runtest_protocol", "runtest_logstart", "runtest_setup", "runtest_call", "pyfunc_call",
+    "runtest_teardown",
+)  # fmt: skip
+
+
+def setup_around(item: pytest.Function) -> str:
+    """Return a clause on what the project or a plug-in does around a test, or ""."""
+    if not isinstance(item.parent, GeneratedModule):
+        return "a module is ejected or hand-written"
+    for name in item.fixturenames:
+        definitions = item._fixtureinfo.name2fixturedefs.get(name, ())
+        if not all(_is_known(each.func) for each in definitions):
+            return f"the pytest fixture `{name}` applies"
+    for name in _HOOKS:
+        for each in getattr(item.ihook, f"pytest_{name}").get_hookimpls():
+            if not _is_known(each.function):
+                plugin = each.plugin if isinstance(each.plugin, ModuleType) else type(each.plugin)
+                return f"`{plugin.__name__}` has the hook `pytest_{name}`"
+    return ""
+
+
+def has_own_loop(config: pytest.Config) -> bool:
+    """Return whether the project or a plug-in takes part in running the tests of the session."""
+    return not all(_is_known(e.function) for e in config.hook.pytest_runtestloop.get_hookimpls())
+
+
+def _is_known(function: object) -> bool:
+    return str(getattr(function, "__module__", "")).partition(".")[0] in _KNOWN_PACKAGES
