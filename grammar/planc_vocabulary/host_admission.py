@@ -31,8 +31,6 @@ _RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
 """The number of runs, or their length, after which an overloaded host gets one more at once."""
 _MEMORY_RESERVE = 256 << 20
 _RUNS_PER_CORE = 4
-SEPARATE_CLUSTERS = ("local", "docker")
-"""The backends that start a separate cluster on this host for each run."""
 
 
 class Priority(IntEnum):

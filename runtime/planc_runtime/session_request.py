@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass, field, fields
 from pathlib import Path
 from typing import Any, TypedDict
 
@@ -79,6 +79,8 @@ class SessionRequest:
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
     side_by_side: bool = False
     """Allows real scenarios to run at once while the host has idle time."""
+    lengths: Mapping[str, float] = field(default_factory=dict)
+    """The declared seconds of each `PLAN::TEST`, so that long scenarios can start first."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""
@@ -113,9 +115,10 @@ class SessionRequest:
         Omitted fields leave the project's own `addopts` in effect.
         """
         values: dict[str, Any] = {"backend": self.backend, "reports": str(self.reports)}
-        for field in fields(SessionRequest):
-            if (value := getattr(self, field.name)) != field.default:
-                values.setdefault(field.name, value)
+        defaults = SessionRequest()
+        for name in (each.name for each in fields(SessionRequest)):
+            if (value := getattr(self, name)) != getattr(defaults, name):
+                values.setdefault(name, value)
         path.write_text(json.dumps(values), encoding="utf-8")
 
     @staticmethod
@@ -128,9 +131,9 @@ class SessionRequest:
     def from_options(options: object) -> SessionRequest:
         """Build the request from `config.option`."""
         values: dict[str, Any] = {
-            field.name: value
-            for field in fields(SessionRequest)
-            if (value := getattr(options, _PREFIX + field.name, None)) is not None
+            each.name: value
+            for each in fields(SessionRequest)
+            if (value := getattr(options, _PREFIX + each.name, None)) is not None
         }
         values["reports"] = Path(values.get("reports", SessionRequest.reports))
         if "backend" not in values:

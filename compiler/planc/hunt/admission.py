@@ -8,13 +8,15 @@ from dataclasses import replace
 from planc.hunt.trial_result import NOT_STARTED, UNFINISHED, TrialResult
 from planc.runner.violation_classification import SAFETY
 from planc_vocabulary.host_admission import (
-    SEPARATE_CLUSTERS,
     HostAdmission,
     Priority,
     most_clusters,
 )
 from planc_vocabulary.host_load import Reading
 from planc_vocabulary.system_calls.resources import usable_cpus
+
+_SEPARATE_CLUSTERS = ("local", "docker")
+"""The backends that start a separate cluster on this host for each run."""
 
 
 class Admission(HostAdmission):
@@ -88,4 +90,4 @@ def default_workers(backend: str) -> int:
     """Return the largest number of concurrent runs of a hunt."""
     if backend == "sim":
         return len(usable_cpus())
-    return most_clusters() if backend in SEPARATE_CLUSTERS else 1
+    return most_clusters() if backend in _SEPARATE_CLUSTERS else 1

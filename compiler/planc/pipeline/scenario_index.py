@@ -83,6 +83,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "abilities": list(scenario.capabilities),
         "needs": _needs(plan, scenario),
         "timeout": scenario.timeout,
+        "seconds": _seconds(scenario),
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
@@ -90,6 +91,13 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }
+
+
+def _seconds(scenario: m.Scenario) -> float:
+    """Add up the constant durations of the blocks and waits at the top of a scenario."""
+    timed = (e for e in scenario.body if isinstance(e, m.Run | m.Over | m.Wait | m.Stays))
+    values = (_display(each.duration) for each in timed if each.duration is not None)
+    return float(sum(each for each in values if isinstance(each, int | float)))
 
 
 def _clusters(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:

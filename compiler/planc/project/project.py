@@ -41,6 +41,8 @@ class CompiledScenario:
     """The reason of its `xfail`."""
     has_fixed_names: bool = False
     """Whether it is one test, whose name and title depend on no value."""
+    seconds: float = 0.0
+    """The length of its blocks and waits, as far as the plan states it."""
 
 
 @dataclass(frozen=True)
@@ -204,6 +206,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             has_stack=bool(row.get("stacks")),
             known_bug=row.get("known_bug", ""),
             has_fixed_names=not row["parameters"] and "{" not in row["title"],
+            seconds=row.get("seconds", 0.0),
         )
         for row in index["scenarios"]
     )

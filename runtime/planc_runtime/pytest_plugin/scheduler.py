@@ -31,14 +31,13 @@ from planc_runtime.pytest_plugin.forked_run import ForkedRun
 from planc_runtime.pytest_plugin.neighbours import Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, title_of
-from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.session import Session, request_of
 from planc_runtime.pytest_plugin.starved_runs import StarvedRun, reason_to_repeat
 from planc_runtime.results.progress_messages import ScenarioAdvanced, decode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.host_admission import (
     PERIOD,
-    SEPARATE_CLUSTERS,
     HostAdmission,
     Slot,
     most_clusters,
@@ -56,6 +55,7 @@ class _Running:
     seat: Path
     resources: ExitStack = field(default_factory=ExitStack)
     is_building: bool = True
+    is_evicted: bool = False
 
 
 class Scheduler:
@@ -65,8 +65,7 @@ class Scheduler:
         self._session = session
         self._in_order = in_order
         self._position = {item: index for index, item in enumerate(items)}.__getitem__
-        self._real = {each for each in items if _starts_cluster(each)}
-        self._waiting = deque(items)
+        self._waiting = deque(items if in_order else sorted(items, key=_seconds, reverse=True))
         self._running: list[_Running] = []
         self._ended: dict[pytest.Function, ForkedRun] = {}
         self._next_alone: list[pytest.Item] = []
@@ -154,7 +153,7 @@ class Scheduler:
         return True
 
     def _may_share(self, item: pytest.Function) -> bool:
-        if item not in self._real or len(self._real) < 2:
+        if not starts_cluster(item):
             return False
         if setup := setup_around(item):
             self._say(f"scenarios run one at a time where {setup}")
@@ -177,7 +176,6 @@ class Scheduler:
         tmpdir = resources.enter_context(
             run_tmpdir(self._tmpdirs if options.backend == "local" else None)
         )
-        traits_of(options.backend)  # This imports the backend.
         resume_collections()
         self._session.pytest_runtest_logstart(item.nodeid)
         variables = {TMPDIR_VARIABLE: str(tmpdir)} if tmpdir else {}
@@ -200,6 +198,10 @@ class Scheduler:
     def _wait(self) -> None:
         self._relay_progress()
         self._admission.sample()
+        for run in self._running:
+            if not run.is_evicted and self._neighbours.eviction(run.seat):
+                run.is_evicted = True
+                run.fork.interrupt()
         for run in [each for each in self._running if each.fork.ending is not None]:
             self._running.remove(run)
             self._conclude(run)
@@ -254,7 +256,7 @@ class Scheduler:
                 _discard(run.item)
 
 
-def _starts_cluster(item: pytest.Item) -> bool:
+def starts_cluster(item: pytest.Item) -> bool:
     """Return whether a test runs a scenario on a backend that gives each its own cluster."""
     if not isinstance(item, pytest.Function) or (declaration := declaration_of(item)) is None:
         return False
@@ -265,7 +267,14 @@ def _starts_cluster(item: pytest.Item) -> bool:
     is_allowed = (
         backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on
     )
-    return is_allowed and backend in SEPARATE_CLUSTERS
+    return is_allowed and traits_of(backend).side_by_side
+
+
+def _seconds(item: pytest.Item) -> float:
+    """Long scenarios start first, so that the short ones fill the time beside them."""
+    if not isinstance(item, pytest.Function) or (declaration := declaration_of(item)) is None:
+        return 0.0
+    return request_of(item.config).lengths.get(f"{declaration.plan.source}::{item.originalname}", 0)
 
 
 def _options(item: pytest.Function) -> Options:

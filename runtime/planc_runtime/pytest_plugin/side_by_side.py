@@ -37,8 +37,10 @@ class SideBySide:
             return None
         if any(config.getoption(name, None) for name in _IN_SEQUENCE) or has_own_loop(config):
             return None
-        from planc_runtime.pytest_plugin.scheduler import Scheduler
+        from planc_runtime.pytest_plugin.scheduler import Scheduler, starts_cluster
 
+        if sum(map(starts_cluster, session.items)) < 2:
+            return None
         # A limit on failures must stop at the same scenario as in sequence.
         in_order = bool(config.getoption("maxfail"))
         with closing(Scheduler(self._session, session.items, in_order=in_order)) as scheduler:

@@ -123,12 +123,12 @@ def test_a_starved_pass_is_repeated_alone_but_a_violation_stands(project, planc)
 
 
 @pytest.mark.process
-def test_a_run_without_neighbours_on_a_busy_host_is_not_repeated(project, planc):
+def test_a_busy_host_runs_the_longest_first_and_repeats_nothing(project, planc):
     more = "host_admission.SPACING = 0.05"
     script = 'options.on_starved("it starved"), time.sleep(0.1)'
-    write(project, script, busy="time.monotonic()", more=more, a=PASSES, b=PASSES)
+    write(project, script, busy="time.monotonic()", more=more, a=PASSES, b=f"wait 9s\n{PASSES}")
     assert planc("run", "--on", "local").status == 0
-    assert runs(project) == [("a", True), ("b", True)]
+    assert runs(project) == [("b", True), ("a", True)]
 
 
 @pytest.mark.process

@@ -205,6 +205,8 @@ class _Run:
 
     def request(self) -> RunRequest:
         options = self.options
+        is_real = _backends(options, self.selection) != ["sim"]
+        side_by_side = is_real and not (options.n or options.dask or options.hold)
         return RunRequest(
             root=self.project.root,
             run_id=self.id,
@@ -228,18 +230,15 @@ class _Run:
             stretch=options.stretch,
             new_baseline=options.new_baseline,
             coverage=options.coverage,
-            side_by_side=self._may_run_side_by_side(),
+            side_by_side=side_by_side,
+            lengths={
+                f"{plan.source}::{each.test}": each.seconds
+                for plan in self.selection.compiled.plans
+                for each in plan.scenarios
+                if side_by_side
+            },
             pytest_args=[*pytest_options(options), *self.extra],
         )
-
-    def _may_run_side_by_side(self) -> bool:
-        options = self.options
-        backends = set(_backends(options, self.selection)) - {"sim"}
-        if not backends or options.n or options.dask or options.hold:
-            return False
-        from planc_vocabulary.host_admission import SEPARATE_CLUSTERS
-
-        return backends <= set(SEPARATE_CLUSTERS)
 
     @contextlib.contextmanager
     def reporting_no_start(self) -> Iterator[None]:
