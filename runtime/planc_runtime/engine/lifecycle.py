@@ -90,7 +90,7 @@ class Lifecycle:
         PROTECTION.set(Protection(self._protected_seconds, self._record_abandoned))
         try:
             await self._set_up(parameters)
-            with self.overload.reporting_starvation(self.config.options.on_starved):
+            with self.overload.reporting_cpu_wait(self.config.options.on_cpu_wait):
                 await self._drive(parameters)
             completed = True
         except BaseException as error:

@@ -24,8 +24,8 @@ class Options:
     new_baseline: bool = False
     """True to discard the stored baseline runs."""
     progress: Progress | None = None
-    on_starved: Callable[[str], None] | None = None
-    """Receives a clause for each run whose nodes or clients lacked CPU time."""
+    on_cpu_wait: Callable[[float], None] | None = None
+    """Receives the share of each run's time in which its nodes or its clients waited for a CPU."""
     debug: bool = False
     """True to start a debugger when an expectation fails."""
     verdict_only: bool = False

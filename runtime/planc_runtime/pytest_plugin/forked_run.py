@@ -40,8 +40,8 @@ class Ending(NamedTuple):
     error: str = ""
     """The message of an exception that is no verdict."""
     is_interrupted: bool = False
-    starvation: str = ""
-    """How a run lacked CPU time."""
+    cpu_wait: float = 0.0
+    """The largest share of a run's time in which it waited for a CPU."""
     output: str = ""
 
 
@@ -146,7 +146,7 @@ def _fork(work: Callable[[], None]) -> int:
 
 
 def _run(item: pytest.Function, options: Options) -> Ending:
-    starved: list[str] = []
+    waits = [0.0]
     ending, declaration = Ending(), imported_declaration(item)
     with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
         for descriptor in (1, 2):
@@ -155,7 +155,7 @@ def _run(item: pytest.Function, options: Options) -> Ending:
             # The same error recurs in the run, where it is reported.
             with suppress(Exception):
                 write_initial_summary(item, declaration)
-            run_item(item, declaration, replace(options, on_starved=starved.append))
+            run_item(item, declaration, replace(options, on_cpu_wait=waits.append))
         except (KeyboardInterrupt, pytest.exit.Exception):
             ending = Ending(is_interrupted=True)
         except pytest.fail.Exception as error:
@@ -168,4 +168,4 @@ def _run(item: pytest.Function, options: Options) -> Ending:
         output.seek(0)
         # Only this process knows the secrets that the scenario has named while it ran.
         message, text = secret_redactor().data([ending.error, output.read()])
-    return ending._replace(error=message, output=text, starvation=next(iter(starved), ""))
+    return ending._replace(error=message, output=text, cpu_wait=max(waits))

@@ -231,7 +231,7 @@ class Scheduler:
             return
         is_judged = run.slot.peak > 1 and not (ending.error or ending.is_interrupted)
         summary = ScenarioSummary.find(folder) if is_judged else None
-        if summary is None or not (reason := reason_to_repeat(summary, ending.starvation)):
+        if summary is None or not (reason := reason_to_repeat(summary, ending.cpu_wait)):
             self._ended[item] = run.fork
             return
         run.slot.is_overloaded = True

@@ -11,7 +11,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
+from planc_runtime.engine.verdicts.overload_correction import REACHED
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import JUDGED
@@ -21,12 +23,14 @@ STARVED = "starved"
 """The subfolder with the files of the first run."""
 
 
-def reason_to_repeat(summary: ScenarioSummary, starvation: str) -> str:
+def reason_to_repeat(summary: ScenarioSummary, cpu_wait: float) -> str:
     """Return how neighbours may have caused a result, or "" if it stands."""
     violated = (e for e in summary.expectations if e.result in (Result.FAILED, Result.XFAILED))
     # No lack of CPU time excuses a violation of safety.
     if any(each.concern is Concern.SAFETY for each in violated) or summary.build_failed:
         return ""
+    is_starved = cpu_wait > (STARVED_SHARE if _has_had_its_load(summary) else SLOWED_SHARE)
+    starvation = f"it waited for a CPU in {cpu_wait:.0%} of its time" if is_starved else ""
     if summary.verdict is ScenarioVerdict.ERROR:
         # A start also waits for the disk and the container engine, which nothing measures.
         has_begun = summary.workloads or any(each.hold != "skipped" for each in summary.faults)
@@ -37,6 +41,13 @@ def reason_to_repeat(summary: ScenarioSummary, starvation: str) -> str:
     if summary.verdict is ScenarioVerdict.INCONCLUSIVE and ResultKind.OVERLOAD in kinds:
         return starvation or "the host was overloaded"
     return starvation
+
+
+def _has_had_its_load(summary: ScenarioSummary) -> bool:
+    """Return whether a run was decided under all of its load. Each wait thins a closed loop."""
+    loads = [*summary.workloads, *(summary.other_run.workloads if summary.other_run else ())]
+    is_decided = summary.verdict not in (ScenarioVerdict.ERROR, ScenarioVerdict.INCONCLUSIVE)
+    return is_decided and all(e.offered and e.reached >= REACHED * e.offered for e in loads)
 
 
 class StarvedRun:

@@ -24,6 +24,7 @@ from planc_runtime.results.summary import (
     FaultSummary,
     Reason,
     ScenarioSummary,
+    WorkloadSummary,
 )
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -112,20 +113,20 @@ def test_scenarios_stay_in_the_process_of_their_tests(project, planc, options, m
 
 @pytest.mark.process
 def test_a_starved_pass_is_repeated_alone_but_a_violation_stands(project, planc):
-    script = f'{MEET}, is_fork and options.on_starved("it starved")'
+    script = f"{MEET}, is_fork and options.on_cpu_wait(0.9)"
     write(project, script, a=PASSES, b=FAILS, c=f"tags exclusive\n{PASSES}")
     done = planc("run", "--on", "local")
     assert runs(project)[2:] == [("a", False), ("c", False)]
     assert "1 failed, 2 passed" in done.out
     assert '"c" runs alone, because' in done.out + done.err
-    assert "repeated alone, because it starved" in summary(project, "test_a").remarks[0]
+    assert "repeated alone, because it waited" in summary(project, "test_a").remarks[0]
     assert "does not count" in summary(project, "test_a/starved").remarks[0]
 
 
 @pytest.mark.process
 def test_a_busy_host_runs_the_longest_first_and_repeats_nothing(project, planc):
     more = "host_admission.SPACING = 0.05"
-    script = 'options.on_starved("it starved"), time.sleep(0.1)'
+    script = "options.on_cpu_wait(0.9), time.sleep(0.1)"
     write(project, script, busy="time.monotonic()", more=more, a=PASSES, b=f"wait 9s\n{PASSES}")
     assert planc("run", "--on", "local").status == 0
     assert runs(project) == [("b", True), ("a", True)]
@@ -194,5 +195,15 @@ CRASH = {"faults": [FaultSummary(name="crash", start=0, hold="installed")]}
 )
 def test_which_runs_are_repeated(verdict, fields, if_starved, otherwise):
     run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, **fields)
-    assert bool(reason_to_repeat(run, "it starved")) is if_starved
-    assert bool(reason_to_repeat(run, "")) is otherwise
+    assert bool(reason_to_repeat(run, 0.6)) is if_starved
+    assert bool(reason_to_repeat(run, 0.2)) is otherwise
+
+
+@pytest.mark.parametrize("verdict", ["passed", "failed"])
+@pytest.mark.parametrize(
+    ("offered", "reached", "is_repeated"), [(10, 10, False), (10, 7, True), (None, 900, True)]
+)
+def test_a_shorter_wait_counts_if_it_thins_the_load(verdict, offered, reached, is_repeated):
+    loads = [WorkloadSummary(name="", offered=offered, reached=reached)]
+    run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, workloads=loads)
+    assert bool(reason_to_repeat(run, 0.3)) is is_repeated

@@ -16,7 +16,7 @@ _MAX_CPU_SHARE = 0.01
 """The fraction of one CPU that the readings may use. With many threads they become less
 frequent.
 """
-_STARVED_SHARE = 0.5
+STARVED_SHARE = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
 SLOWED_SHARE = 0.25
 """The share of a whole load or deadline in which nodes must have waited for it to count as
@@ -59,7 +59,7 @@ class CpuWaits:
 
         A service that lacks CPU time builds up queues, which delay requests far more than the wait.
         """
-        spans = [(a, b) for a, b, waited in self.periods if waited >= _STARVED_SHARE * (b - a)]
+        spans = [(a, b) for a, b, waited in self.periods if waited >= STARVED_SHARE * (b - a)]
         return [*spans, (start, end)] if self.slowed(start, end) else spans
 
     def slowed(self, start: float, end: float) -> bool:

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, CpuWaits
+from planc_runtime.engine.overload.cpu_waits import CpuWaits
 from planc_runtime.history.windows import Intervals
 from planc_runtime.interfaces.backend import MeasuresCpuWait
 
@@ -64,8 +64,8 @@ class OverloadMonitor:
         return ""
 
     @contextmanager
-    def reporting_starvation(self, report: Callable[[str], None] | None) -> Iterator[None]:
-        """Report if the nodes or this thread waited for a CPU in a large part of the block.
+    def reporting_cpu_wait(self, report: Callable[[float], None] | None) -> Iterator[None]:
+        """Report the share of the block in which the nodes or this thread waited for a CPU.
 
         A loop that is only busy with its own load does not count, because it would be so alone.
         """
@@ -77,13 +77,8 @@ class OverloadMonitor:
             yield
         finally:
             now = self._clock()
-            waits = {
-                "its nodes": self.nodes.around(since, now),
-                "its clients": _run_queue_wait() - waited,
-            }
-            who = max(waits, key=waits.__getitem__)
-            if (share := waits[who] / max(now - since, _SHORTEST_RUN)) > SLOWED_SHARE:
-                report(f"{who} waited for a CPU in {share:.0%} of the time")
+            longest = max(self.nodes.around(since, now), _run_queue_wait() - waited)
+            report(longest / max(now - since, _SHORTEST_RUN))
 
     @property
     def subject(self) -> str:
