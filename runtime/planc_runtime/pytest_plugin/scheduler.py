@@ -33,7 +33,7 @@ from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, title_of
 from planc_runtime.pytest_plugin.session import Session, request_of
 from planc_runtime.pytest_plugin.starved_runs import StarvedRun, reason_to_repeat
-from planc_runtime.results.progress_messages import ScenarioAdvanced, decode
+from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.host_admission import (
@@ -215,7 +215,8 @@ class Scheduler:
         poll.poll(PERIOD * 1000)
         for run in active:
             for line in run.fork.progress():
-                run.is_building &= not isinstance(decode(line), ScenarioAdvanced)
+                if run.is_building and isinstance(message := decode(line), ScenarioAdvanced):
+                    run.is_building = message.phase == Phase.BUILD
                 self._session.write_line(line)
 
     def _conclude(self, run: _Running) -> None:

@@ -322,7 +322,8 @@ class Session:
     def expect_restart(self, item: pytest.Item) -> None:
         """Announce that a scenario waits, and later that it starts again."""
         self._unstarted[item.nodeid] = self._collected[item.stash[_KEY]]
-        self._emit(progress_messages.ScenarioAdvanced(item.nodeid, "waiting", "to run alone"))
+        ended = progress_messages.Phase.ENDED
+        self._emit(progress_messages.ScenarioAdvanced(item.nodeid, ended, "waits to run alone"))
 
     def notify(self, text: str) -> None:
         self._emit(progress_messages.ImageAdvanced("", text, milestone=True))
