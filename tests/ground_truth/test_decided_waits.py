@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from planc_runtime.engine.statements import missed_deadlines
 from planc_runtime.engine.verdicts import finished_run
 
 from .recovery_cases import BROKEN, WORKS_AGAIN, Case, has_not_recovered, report
@@ -77,6 +78,18 @@ def test_a_cluster_that_serves_in_a_later_check_is_still_read(project):
     summary = Case("breaks=all until=25", after=f"{DURABLE}\n{DURABLE}").run(project).summary
 
     assert [each.result for each in summary.expectations] == ["inconclusive", "passed"]
+
+
+@pytest.mark.parametrize(("is_finding", "seconds"), [(False, 40), (True, 60)])
+def test_only_a_hunt_watches_a_missed_bound_for_as_long_again(
+    project, monkeypatch, is_finding, seconds
+):
+    monkeypatch.setattr(missed_deadlines, "traits_of", lambda _: SimpleNamespace(simulated=False))
+    case = Case("breaks=all", after='eventually within 30s call api.read("a")')
+
+    [missed] = replace(case, is_tagged=is_finding).run(project).summary.expectations
+
+    assert missed.measured.endswith(f"still not true after {seconds}.0 s")
 
 
 class TestAfterAStressRun:

@@ -21,10 +21,13 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.result_kinds import LATE, UNWATCHED, ResultKind
 
 _MIN_SIMULATED, _MIN_REAL, _MAX_EXTRA = 20.0, 5.0, 60.0
 """Seconds. Between these limits, the extra time equals the bound."""
+_MAX_AWAITED = 10.0
+"""The limit on real servers outside a hunt, where a user waits and the verdict is settled."""
 _LAST_ATTEMPT = 1.0
 """Seconds for a condition whose extra time has passed before it could be repeated."""
 _ROUNDING = 1e-6
@@ -58,15 +61,22 @@ class MissedDeadlines:
             return
         if self.conditions.why_in_vain(condition):
             return
-        extra = min(
-            max(within, _MIN_SIMULATED if traits_of(options.backend).simulated else _MIN_REAL),
-            _MAX_EXTRA,
-        )
         began = now - within - expectation.data.get(EXTENDED_BY, 0.0)
-        miss = _Miss(expectation, condition, began, within, now + extra)
+        miss = _Miss(expectation, condition, began, within, now + self._extra_time(within))
         self._misses.append(miss)
         if is_plain(condition):
             miss.watcher = asyncio.create_task(self._watch(miss))
+
+    def _extra_time(self, within: float) -> float:
+        """A hunt needs the result, to tell a late recovery from none."""
+        options, declaration = self.config.options, self.config.declaration
+        if traits_of(options.backend).simulated:
+            return min(max(within, _MIN_SIMULATED), _MAX_EXTRA)
+        is_hunted = options.verdict_only or SERVES_AGAIN in (
+            *declaration.plan.tags,
+            *declaration.tags,
+        )
+        return min(max(within, _MIN_REAL), _MAX_EXTRA if is_hunted else _MAX_AWAITED)
 
     async def finish(self, summary: ScenarioSummary) -> None:
         """Wait for the conditions of a failed scenario, and add the results to its summary."""
