@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import os
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
@@ -20,7 +19,7 @@ from planc.project.project import Project
 from planc.runner.executors import SubprocessExecutor
 from planc.runner.pytest_supervisor import RunObserver, on_stop_signal
 from planc.runner.report_dir import LOG, log_tail, scratch_dir
-from planc.runner.request import RunRequest
+from planc.runner.request import WITHOUT_PROJECT_SETTINGS, RunRequest
 from planc.runner.result import RunResult
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.io_steps import AT_STEP
@@ -101,7 +100,7 @@ def keep_up(
             render_reports=False,
             isolated=True,
             # A conftest.py may itself start a cluster for every test.
-            pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
+            pytest_args=[*WITHOUT_PROJECT_SETTINGS, "-pno:cacheprovider"],
         )
         # A runner's image gets the packages that the generated modules need.
         config = copy.copy(config)

@@ -13,6 +13,9 @@ from planc_vocabulary import run_budget
 from planc_vocabulary.startup_tuning import session_variables
 from planc_vocabulary.system_calls.paths import relative_path
 
+WITHOUT_PROJECT_SETTINGS = ("-c", os.devnull, "--rootdir=.", "--noconftest", "--confcutdir=.")
+"""Arguments of pytest. Without the last, it would list every folder above the project."""
+
 
 def new_run_id() -> str:
     return os.urandom(8).hex()
@@ -70,7 +73,7 @@ class RunRequest(SessionRequest):
             options += ["-p", "planc_runtime.pytest_plugin", "-o", "addopts="]
         options += ["--runxfail"] * self.ignore_xfail
         if load_config(self.root).pytest == "isolated":
-            options += ["-c", os.devnull, "--rootdir=.", "--noconftest"]
+            options += WITHOUT_PROJECT_SETTINGS
         # The paths are relative, because pytest may read a part of the root's path as a test name.
         modules = [relative_path(module, self.root) for module in self.modules]
         if self.index:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import os
 import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
@@ -16,7 +15,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.runner.pytest_supervisor import PytestSession, RunObserver, on_stop_signal
 from planc.runner.report_dir import LOG, scratch_dir
-from planc.runner.request import RunRequest
+from planc.runner.request import WITHOUT_PROJECT_SETTINGS, RunRequest
 from planc.scaffold import survey_exchange
 from planc.scaffold.plan_syntax import literal
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -91,7 +90,7 @@ class StackSessions:
                 render_reports=False,
                 isolated=True,
                 exchanged=[exchange],
-                pytest_args=["-c", os.devnull, "--rootdir=.", "--noconftest", "-pno:cacheprovider"],
+                pytest_args=[*WITHOUT_PROJECT_SETTINGS, "-pno:cacheprovider"],
             )
             session = PytestSession(request, self.observer)
             with on_stop_signal(session.stop):
