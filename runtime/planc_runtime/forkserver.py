@@ -45,6 +45,7 @@ PRELOADED = (
     "planc_runtime.clients.sql",
     "planc_runtime.controls.defects.registry",
     "planc_runtime.backends.sim",
+    "planc_runtime.backends.sim.node_steps",
     "planc_runtime.backends.sim.stdlib_patching",
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",

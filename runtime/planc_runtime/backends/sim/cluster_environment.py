@@ -14,7 +14,6 @@ from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.fault_injection import CAPABILITIES, FaultMixin
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.io_steps import NodeSteps, SimStepWatch
 from planc_runtime.backends.sim.module_isolation import PrivateState
 from planc_runtime.backends.sim.network import Network
 from planc_runtime.backends.sim.node import SimNode
@@ -53,7 +52,10 @@ class SimWorld(FaultMixin, WatchedWorld):
         self._fault_handles: list[SimFaultHandle] = []
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
-        self._steps = SimStepWatch(loop) if AT_STEP in settings.faults else None
+        if AT_STEP in settings.faults:
+            from planc_runtime.backends.sim.node_steps import SimStepWatch
+
+            self._steps = SimStepWatch(loop)
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
         native_sockets.take_address_error()
@@ -200,6 +202,8 @@ class SimWorld(FaultMixin, WatchedWorld):
             )
         incarnation.private_state = PrivateState(launch.path, launch.env)
         if self._steps is not None:
+            from planc_runtime.backends.sim.node_steps import NodeSteps
+
             incarnation.steps = NodeSteps(incarnation, self._steps)
         self.incarnations.append(incarnation)
         self.loop.processes.append(incarnation)

@@ -20,8 +20,8 @@ from planc_runtime.backends.sim.callbacks import Callback
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.host import Host
-    from planc_runtime.backends.sim.io_steps import NodeSteps
     from planc_runtime.backends.sim.module_isolation import PrivateState
+    from planc_runtime.backends.sim.node_steps import NodeSteps
     from planc_runtime.backends.sim.readiness import Readiness
     from planc_runtime.backends.sim.threads import ThreadScheduler
 

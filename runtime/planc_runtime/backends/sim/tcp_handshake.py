@@ -15,7 +15,6 @@ from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sockets import Listener, SimSocket, os_error
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
-from planc_runtime.backends.sim.watched_transport import AcceptedTransport, OpenedTransport
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
@@ -115,8 +114,9 @@ class Handshake:
         reverse = network.link(target.name, host.name).lane(self.port, 0)
         source = "127.0.0.1" if self.address.startswith("127.") else host.address
         local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
-        opened = StreamTransport if self.process.steps is None else OpenedTransport
-        accepted = StreamTransport if listener.process.steps is None else AcceptedTransport
+        own, other = self.process.steps, listener.process.steps
+        opened = StreamTransport if own is None else own.opened_transport
+        accepted = StreamTransport if other is None else other.accepted_transport
         near = opened(network, self.process, forward, reverse, SimSocket(local, remote))
         server = accepted(network, listener.process, reverse, forward, SimSocket(remote, local))
         near.peer, server.peer = server, near
